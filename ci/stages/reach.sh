@@ -15,15 +15,15 @@ together() {
     local name=$1 from=$2 step
     shift 2
     python3 -c "$impossible" <"sim/scenarios/explore/$name.json" >"$work/$name.json"
-    for features in "" --features --recommended; do
+    for mode in "" --private; do
         "$BUILD_RELEASE/bin/dfs-sim" explore "$work/$name.json" --from "$from" --crashes 0 --losses 0 --overtakes 0 \
-            --schedule "$work/schedule.json" ${features:+"$features"} >"$work/steps" || true
+            --schedule "$work/schedule.json" ${mode:+"$mode"} >"$work/steps" || true
         # Counts the steps that happen at each time.
         for step in "$@"; do
             awk -v step="$step" '$3 == "s" && $0 ~ step { print $2 }' "$work/steps" | sort -u
         done | sort | uniq -c >"$work/counts"
         if ! grep -q "^ *$# " "$work/counts"; then
-            echo "$name $features: these steps do not happen at the same time; adjust the scenario:"
+            echo "$name $mode: these steps do not happen at the same time; adjust the scenario:"
             printf '    %s\n' "$@"
             failed=1
         fi

@@ -48,6 +48,7 @@ extern const struct sim_checker sim_checker_versions;
 extern const struct sim_checker sim_checker_exits;
 extern const struct sim_checker sim_checker_standbys;
 extern const struct sim_checker sim_checker_cluster_settings;
+extern const struct sim_checker sim_checker_migration;
 extern const struct sim_checker sim_checker_discovery;
 extern const struct sim_checker sim_checker_mirror;
 extern const struct sim_checker sim_checker_power_cut;

@@ -35,6 +35,7 @@ const struct sim_checker *const sim_checkers[] = {
     &sim_checker_exits,
     &sim_checker_standbys,
     &sim_checker_cluster_settings,
+    &sim_checker_migration,
     &sim_checker_discovery,
     &sim_checker_mirror,
     &sim_checker_power_cut,

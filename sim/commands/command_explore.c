@@ -21,6 +21,7 @@ struct wanted {
     struct sim_replay replay;
     bool recommended;
     bool features;
+    bool is_private;
     bool json;
 };
 
@@ -193,6 +194,7 @@ static const struct sim_option options[] = {
              "(default: the time of the last operation or fault)"},
     SIM_OPTION_RECOMMENDED(AT(recommended), ""),
     SIM_OPTION_FEATURES(AT(features), ""),
+    SIM_OPTION_PRIVATE(AT(is_private)),
     SIM_OPTION_SEED(AT(explore.scope.seed), 0, "1"),
     {.name = "states",
      .argument = "N",
@@ -438,6 +440,7 @@ static int explore(struct wanted *wanted, const char *file)
                                "large to search exhaustively");
     source.recommended = wanted->recommended;
     source.features = wanted->features;
+    source.is_private = wanted->is_private;
     wanted->explore.source = &source;
     if (sim_source_read(&source, wanted->explore.scope.seed, &scenario, &error) == DFS_OK)
         code = explore_scenario(wanted, &scenario);
@@ -478,7 +481,7 @@ static int command_explore(const struct sim_command *command, const char *progra
 const struct sim_command sim_command_explore = {
     .name = "explore",
     .line =
-        "explore SCENARIO --depth N [--crashes K] [--losses L] [--recommended] [--features] [--json] | --replay FILE",
+        "explore SCENARIO --depth N [--crashes K] [--losses L] [--recommended] [--features] [--private] [--json] | --replay FILE",
     .run = command_explore,
     SIM_OPTIONS(options),
     .before = "dfs-sim explore SCENARIO --depth N [options]    try every event "

@@ -25,6 +25,7 @@ struct run_options {
     uint32_t metadata;
     bool recommended;
     bool features;
+    bool is_private;
     bool sealed;
     bool write_behind;
     bool s3;
@@ -156,6 +157,7 @@ static const struct sim_option options[] = {
     SIM_OPTION_METADATA(AT(metadata)),
     SIM_OPTION_RECOMMENDED(AT(recommended), SIM_RECOMMENDED_OF_SWARM),
     SIM_OPTION_FEATURES(AT(features), SIM_FEATURES_OF_SWARM),
+    SIM_OPTION_PRIVATE(AT(is_private)),
     SIM_OPTION_SEALED(AT(sealed)),
     SIM_OPTION_WRITE_BEHIND(AT(write_behind)),
     SIM_OPTION_S3(AT(s3)),
@@ -246,6 +248,7 @@ static int command_run(const struct sim_command *command, const char *program, i
     source.metadata = run.metadata;
     source.recommended = run.recommended;
     source.features = run.features;
+    source.is_private = run.is_private;
     source.sealed = run.sealed;
     source.write_behind = run.write_behind;
     source.s3 = run.s3;
@@ -265,7 +268,7 @@ static int command_run(const struct sim_command *command, const char *program, i
 const struct sim_command sim_command_run = {
     .name = "run",
     .line =
-        "run SCENARIO [--seed N] [--metadata N] [--recommended] [--features] [--sealed] [--write-behind] [--s3] "
+        "run SCENARIO [--seed N] [--metadata N] [--recommended] [--features] [--private] [--sealed] [--write-behind] [--s3] "
         "[--trees] [--mounts] [--packs] [--erasure] [--json] [--trace FILE] [--html FILE] [--pcap FILE] [--perfetto FILE] "
         "[--twice] [--history FILE] [--record FILE] [--real] [--why]",
     .run = command_run,

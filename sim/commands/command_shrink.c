@@ -14,6 +14,7 @@ struct shrink_options {
     uint32_t metadata;
     bool recommended;
     bool features;
+    bool is_private;
     bool sealed;
     bool write_behind;
     bool s3;
@@ -30,6 +31,7 @@ static const struct sim_option options[] = {
     SIM_OPTION_METADATA(offsetof(struct shrink_options, metadata)),
     SIM_OPTION_RECOMMENDED(offsetof(struct shrink_options, recommended), SIM_RECOMMENDED_OF_SWARM),
     SIM_OPTION_FEATURES(offsetof(struct shrink_options, features), SIM_FEATURES_OF_SWARM),
+    SIM_OPTION_PRIVATE(offsetof(struct shrink_options, is_private)),
     SIM_OPTION_SEALED(offsetof(struct shrink_options, sealed)),
     SIM_OPTION_WRITE_BEHIND(offsetof(struct shrink_options, write_behind)),
     SIM_OPTION_S3(offsetof(struct shrink_options, s3)),
@@ -71,6 +73,7 @@ static int command_shrink(const struct sim_command *command, const char *program
     source.metadata = wanted.metadata;
     source.recommended = wanted.recommended;
     source.features = wanted.features;
+    source.is_private = wanted.is_private;
     source.sealed = wanted.sealed;
     source.write_behind = wanted.write_behind;
     source.s3 = wanted.s3;
@@ -96,7 +99,7 @@ static int command_shrink(const struct sim_command *command, const char *program
 
 const struct sim_command sim_command_shrink = {
     .name = "shrink",
-    .line = "shrink SCENARIO --seed N -o SMALLER [--metadata N] [--recommended] [--features] [--sealed] "
+    .line = "shrink SCENARIO --seed N -o SMALLER [--metadata N] [--recommended] [--features] [--private] [--sealed] "
             "[--write-behind] [--s3] [--trees] [--mounts] [--packs] [--erasure] [-j N] [--time 50s]",
     .run = command_shrink,
     SIM_OPTIONS(options),

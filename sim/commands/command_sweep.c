@@ -15,6 +15,7 @@ struct sweep_options {
     uint32_t metadata;
     bool recommended;
     bool features;
+    bool is_private;
     bool sealed;
     bool write_behind;
     bool s3;
@@ -80,6 +81,7 @@ static const struct sim_option options[] = {
     SIM_OPTION_METADATA(offsetof(struct sweep_options, metadata)),
     SIM_OPTION_RECOMMENDED(offsetof(struct sweep_options, recommended), SIM_RECOMMENDED_OF_SWARM),
     SIM_OPTION_FEATURES(offsetof(struct sweep_options, features), SIM_FEATURES_OF_SWARM),
+    SIM_OPTION_PRIVATE(offsetof(struct sweep_options, is_private)),
     SIM_OPTION_SEALED(offsetof(struct sweep_options, sealed)),
     SIM_OPTION_WRITE_BEHIND(offsetof(struct sweep_options, write_behind)),
     SIM_OPTION_S3(offsetof(struct sweep_options, s3)),
@@ -123,6 +125,7 @@ static enum dfs_status source_read(const struct sim_sweep *sweep, struct sim_sou
     source->metadata = wanted->metadata;
     source->recommended = wanted->recommended;
     source->features = wanted->features;
+    source->is_private = wanted->is_private;
     source->sealed = wanted->sealed;
     source->write_behind = wanted->write_behind;
     source->s3 = wanted->s3;
@@ -180,6 +183,7 @@ static int command_sweep(const struct sim_command *command, const char *program,
                                          .metadata = wanted.metadata,
                                          .recommended = wanted.recommended,
                                          .features = wanted.features,
+                                         .is_private = wanted.is_private,
                                          .sealed = wanted.sealed,
                                          .write_behind = wanted.write_behind,
                                          .s3 = wanted.s3,
@@ -202,7 +206,7 @@ static int command_sweep(const struct sim_command *command, const char *program,
 const struct sim_command sim_command_sweep = {
     .name = "sweep",
     .line =
-        "sweep [SCENARIO...] --seeds A..B [--metadata N] [--recommended] [--features] [--sealed] [--write-behind] "
+        "sweep [SCENARIO...] --seeds A..B [--metadata N] [--recommended] [--features] [--private] [--sealed] [--write-behind] "
         "[--s3] [--trees] [--mounts] [--packs] [--erasure] [-j N] [--time 60s] [--first] [--shard I/N] [--json] [--junit FILE]",
     .run = command_sweep,
     SIM_OPTIONS(options),

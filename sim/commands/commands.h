@@ -49,18 +49,22 @@
 #define SIM_OPTION_FEATURES(at, swarm) \
     { \
         .name = "features", .type = SIM_OPTION_FLAG, .offset = (at), \
-        .help = "start with the features of a new cluster, unless SCENARIO sets \"features\" or an older\n" \
-                "\"protocol\"" swarm \
+        .help = "does not affect SCENARIO, which has all features unless it says otherwise" swarm \
     }
-#define SIM_FEATURES_OF_SWARM "; the swarm then generates only new clusters"
+#define SIM_FEATURES_OF_SWARM ";\nthe swarm generates only new clusters, which need no migration"
 
 #define SIM_OPTION_RECOMMENDED(at, swarm) \
     { \
         .name = "recommended", .type = SIM_OPTION_FLAG, .offset = (at), \
-        .help = "start with the recommended settings, except those that SCENARIO sets, unless it turns\n" \
-                "\"recommended\" or the features off, or has an older \"protocol\"" swarm \
+        .help = "set \"recommended\" in SCENARIO, unless it has that key" swarm \
     }
-#define SIM_RECOMMENDED_OF_SWARM ";\nthe swarm then generates only such clusters"
+#define SIM_RECOMMENDED_OF_SWARM ";\nthe swarm generates only default clusters"
+
+#define SIM_OPTION_PRIVATE(at) \
+    { \
+        .name = "private", .type = SIM_OPTION_FLAG, .offset = (at), \
+        .help = "use the private mount mode, unless SCENARIO sets mount_mode or \"posix\" in \"mount\"" \
+    }
 
 #define SIM_OPTION_SEALED(at) \
     { \
@@ -83,7 +87,7 @@
 #define SIM_OPTION_PACKS(at) \
     { \
         .name = "packs", .type = SIM_OPTION_FLAG, .offset = (at), \
-        .help = "the swarm generates only clusters with the feature packs, and tiny logs" \
+        .help = "the swarm generates only clusters that pack small blocks, with tiny logs" \
     }
 
 #define SIM_OPTION_MOUNTS(at) \

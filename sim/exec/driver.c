@@ -112,7 +112,6 @@ static void on_mounted(struct mount_call *call, const struct dfs_files_result *r
 {
     struct phase *phase = call->ctx;
 
-    call->mount->has_acls = result->has_acls;
     if (result->status == DFS_OK || phase->is_abandoned)
         return;
     sim_run_verdict(phase->exec->run, SIM_STUCK, "cannot mount c%u for the %s: %s",
@@ -327,7 +326,6 @@ static void attach(struct sim_run *run, void *arg)
     run->ledger.has_folders = true; /* as for other programs: the history, not the ledger, knows the job's files */
     exec->io_errors = json_array();
     exec->mount_options.writes_behind = run->scenario->cluster.mount.write_behind;
-    exec->mount_options.has_xattrs = true;
     exec->mounts_count = run->cluster->options.mounts;
     for (uint32_t i = 0; i < exec->mounts_count; i++) {
         struct sim_node *client = &run->cluster->clients[i];

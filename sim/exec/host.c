@@ -340,6 +340,7 @@ void exec_mount_open(struct exec_mount *mount)
     mount->mount.caller = 0;
     mount->mount.phase = MOUNT_SERVING;
     mount->mount.has_virtual_time = true;
+    mount->mount.has_acls = true;
     mount_calls_init(&mount->mount);
     sim_kernel_replace(simulated_kernel(mount), take_answer, mount);
 }

@@ -75,7 +75,6 @@ void sim_history_on_deciding(void *arg, const struct dfs_meta *meta, const struc
     if (!now->is_modeled || (now->request.verb == SIM_TREE_COMMIT && !add_target(history, &now->request)))
         now->request.verb = SIM_TREE_OTHER;
     now->request.wall_ns = wall_of(history);
-    now->request.is_old = message->peer->version < DFS_SINCE_HARD_LINKS;
 }
 
 /* Records ---------------------------------------------------------------------------------------------------------- */

@@ -35,15 +35,13 @@ static bool upload_of(const struct meta_observed *message, struct sim_tree_reque
     *ret = (struct sim_tree_request){.verb = SIM_TREE_OPEN, .at = m->at, .is_composed = m->composed || m->is_patch};
     if (m->at != 0)
         return m->spare != DFS_SPARE_ASK; /* that names no file yet */
-    const bool knows_no_links = message->peer->version < DFS_SINCE_HARD_LINKS && !m->in_folder && !ret->is_composed;
-
     ret->path = m->path;
     ret->required = m->required;
     ret->consumed = m->consumed;
     ret->in_folder = m->in_folder;
     ret->if_absent = m->precondition == DFS_IF_ABSENT;
     ret->number = m->precondition == DFS_IF_VERSION ? m->if_version : 0;
-    ret->separates_links = m->separates_links != 0 ? m->separates_links : knows_no_links;
+    ret->separates_links = m->separates_links;
     ret->fills_reservation = m->fills_reservation;
     ret->is_object = m->is_object;
     ret->replaces = m->replaces;

@@ -49,11 +49,12 @@ void sim_source_words(const struct sim_source *source, char words[SIM_SOURCE_WOR
 
     if (source->metadata > 0)
         (void)snprintf(metadata, sizeof metadata, " --metadata %u", (uint8_t)source->metadata);
-    (void)snprintf(words, SIM_SOURCE_WORDS_BYTES, "%s%s%s%s%s%s%s%s%s%s", metadata,
+    (void)snprintf(words, SIM_SOURCE_WORDS_BYTES, "%s%s%s%s%s%s%s%s%s%s%s", metadata,
                    source->recommended ? " --recommended" : "", source->features ? " --features" : "",
-                   source->sealed ? " --sealed" : "", source->write_behind ? " --write-behind" : "",
-                   source->s3 ? " --s3" : "", source->trees ? " --trees" : "", source->mounts ? " --mounts" : "",
-                   source->packs ? " --packs" : "", source->erasure ? " --erasure" : "");
+                   source->is_private ? " --private" : "", source->sealed ? " --sealed" : "",
+                   source->write_behind ? " --write-behind" : "", source->s3 ? " --s3" : "",
+                   source->trees ? " --trees" : "", source->mounts ? " --mounts" : "", source->packs ? " --packs" : "",
+                   source->erasure ? " --erasure" : "");
 }
 
 /* Names a scenario after its file: "sim/scenarios/crash-one-node.json" gives "crash-one-node". */
@@ -69,11 +70,14 @@ static void name_after(const char *file, char name[SIM_NAME_BYTES])
 
 static bool has_wanted(const struct sim_source *source, const struct sim_scenario *scenario)
 {
-    if (source->recommended && !sim_scenario_is_recommended(scenario))
+    if (source->recommended && !sim_scenario_is_default(scenario))
         return false;
-    return (!source->features || scenario->cluster.features) && (!source->s3 || scenario->s3.gateways > 0) &&
-           (!source->trees || scenario->trees.runs > 0) && (!source->mounts || sim_scenario_mounts(scenario) > 0) &&
-           (!source->packs || scenario->cluster.packs) && (!source->erasure || scenario->cluster.erasure) &&
+    if (source->features && sim_scenario_is_migrated(scenario))
+        return false;
+    return (!source->s3 || scenario->s3.gateways > 0) && (!source->trees || scenario->trees.runs > 0) &&
+           (!source->mounts || sim_scenario_mounts(scenario) > 0) &&
+           (!source->packs || sim_scenario_has_packs(scenario)) &&
+           (!source->erasure || sim_scenario_may_code(scenario)) &&
            (!(source->write_behind || source->s3) || sim_scenario_mounts(scenario) > 0);
 }
 
@@ -97,12 +101,16 @@ static enum dfs_status source_read(const struct sim_source *source, uint64_t see
         while (!is_wanted(source, drawn))
             drawn += UINT64_C(1) << 40;
         sim_swarm_draw(drawn, source->metadata, ret_scenario);
+        if (source->is_private) {
+            ret_scenario->cluster.settings.mount_mode = DFS_MOUNT_PRIVATE;
+            ret_scenario->cluster.mount.posix = 0;
+        }
         if (drawn != seed)
             sim_swarm_name(seed, ret_scenario);
         return DFS_OK;
     }
     const struct sim_overrides overrides = {
-        .metadata = source->metadata, .features = source->features, .recommended = source->recommended};
+        .metadata = source->metadata, .recommended = source->recommended, .is_private = source->is_private};
     const enum dfs_status status =
         sim_scenario_read_with(ret_scenario, source->file, source->bytes, source->count, seed, overrides, ret_error);
 

@@ -16,19 +16,20 @@ struct sim_source {
     char *bytes;
     size_t count;
     uint32_t metadata; /* servers, whatever the scenario says (--metadata); 0: as it says */
-    bool recommended;  /* the cluster has these settings, unless the scenario says otherwise (--recommended) */
-    bool features;     /* the cluster is new, unless the scenario is about an older one (--features) */
+    bool recommended;  /* sets that key of a file; every seed of the swarm has the default cluster (--recommended) */
+    bool is_private;   /* mount_mode is private, unless a file chooses the modes (--private) */
+    bool features;     /* every seed of the swarm has a new cluster (--features) */
     bool sealed;       /* data_transport is sealed, whatever the scenario says (--sealed) */
     bool write_behind; /* the same for mounts, which every seed of the swarm then has (--write-behind) */
     bool s3;           /* every seed of the swarm has gateways and mounts (--s3) */
     bool trees;        /* every seed of the swarm runs tree commands (--trees) */
     bool mounts;       /* every seed of the swarm has mounts (--mounts) */
     bool erasure;      /* every seed of the swarm converts blocks to shards (--erasure) */
-    bool packs;        /* every seed of the swarm has that feature (--packs) */
+    bool packs;        /* every seed of the swarm has packs (--packs) */
 };
 
 /* The options that repeat this, for commands that are shown: " --metadata 2 --sealed" or "". */
-#define SIM_SOURCE_WORDS_BYTES 112
+#define SIM_SOURCE_WORDS_BYTES 128
 void sim_source_words(const struct sim_source *source, char words[SIM_SOURCE_WORDS_BYTES]);
 
 /* Loads a file; "swarm" where no file of this name is there is the swarm. IO: ret_why. */

@@ -189,7 +189,6 @@ struct sim_tree_request {
     bool revives;
     uint8_t separates_links;
     bool is_composed; /* it reuses older content */
-    bool is_old;      /* in a protocol without hard links and special files */
     bool is_unnamed;  /* TRASH: the version is hidden; SNAPSHOT, TICK: it is temporary */
     bool is_object;
     bool in_folder;

@@ -35,8 +35,7 @@ static const char *attributes_misfit(const struct sim_tree_step *step, const str
 {
     struct sim_tree_inode *inode = node->inode;
     const struct dfs_w_attributes *told = &item->attributes;
-    const bool has_times = !step->request.is_old || told->modified_ns != 0; /* it cannot show those before 1970 */
-    const char *misfit = has_times ? times_misfit(step, node, item) : NULL;
+    const char *misfit = times_misfit(step, node, item);
 
     if ((inode->known & DFS_SETS_MODE) != 0 && inode->attributes.mode != told->mode &&
         (!step->tree->has_acls || inode->exact_xattrs != NULL))
@@ -44,7 +43,7 @@ static const char *attributes_misfit(const struct sim_tree_step *step, const str
     if (((inode->known & DFS_SETS_UID) != 0 && inode->attributes.uid != told->uid) ||
         ((inode->known & DFS_SETS_GID) != 0 && inode->attributes.gid != told->gid))
         return "owner";
-    sim_tree_set(inode, has_times ? DFS_SETS_ALL : SIM_TREE_SETS_OWNER, told);
+    sim_tree_set(inode, DFS_SETS_ALL, told);
     return misfit;
 }
 
@@ -63,12 +62,11 @@ static const char *item_misfit(const struct sim_tree_step *step, const struct si
                                const struct dfs_w_item *item)
 {
     const struct sim_tree_inode *inode = node->inode;
-    const bool is_old = step->request.is_old;
     const char *misfit = content_misfit(inode, item->version, &item->file, &item->size_bytes);
 
-    if (item->kind != (is_old && inode->is.kind >= DFS_KIND_FIFO ? DFS_KIND_FILE : inode->is.kind))
+    if (item->kind != inode->is.kind)
         return "type";
-    if (item->entry != inode->is.entry && !(is_old && inode->names_count > 1))
+    if (item->entry != inode->is.entry)
         return "inode number";
     if (inode->target != NULL && item->target.count > 0 && !dfs_text_equal(item->target, dfs_text_of(inode->target)))
         return "target";

@@ -212,8 +212,6 @@ static enum dfs_status set_status(struct sim_tree_step *step)
     step->about = source_of(step, request->kind);
     if (step->about == NULL)
         return DFS_NOT_FOUND;
-    if (request->is_old && step->about->inode->names_count > 1) /* it knows each name by another inode number */
-        return step->told;
     return request->number == 0 || request->number == step->about->inode->is.entry ? DFS_OK : DFS_NOT_FOUND;
 }
 

@@ -2,6 +2,7 @@
 #include "sim/nemesis/nemesis_internal.h"
 
 #include "core/base/mem.h"
+#include "sim/scenario/new_defaults.h"
 #include "sim/scenario/scale.h"
 
 /* Returns the contents of the host's configuration file, before scaling. */
@@ -19,23 +20,20 @@ void sim_injection_configure(struct sim_injection *injection, uint32_t number, s
 {
     struct sim_nemesis *nemesis = injection->plan->nemesis;
     const struct sim_changes *changes = &injection->fault->changes;
-    const struct sim_bounds *bounds = &nemesis->run->cluster->options.bounds;
     struct dfs_settings *file = settings_of(nemesis, number);
     struct sim_node *node = sim_host_user(host);
 
-    for (uint32_t i = 0; i < changes->count; i++)
-        dfs_key_put(&dfs_settings_table.rows[changes->at[i].setting], file, changes->at[i].value);
+    for (uint32_t i = 0; i < changes->count; i++) {
+        const struct dfs_conf_key *row = &dfs_settings_table.rows[changes->at[i].setting];
+
+        dfs_key_put(row, file, changes->at[i].value);
+        for (size_t k = 0; k < SIM_NEW_DEFAULTS_COUNT && node->role == DFS_ROLE_META; k++) {
+            if (row == sim_new_default_row(k))
+                node->config.meta.in_file |= sim_new_default_bit(k);
+        }
+    }
     struct dfs_settings scaled = *file;
 
     sim_settings_scale(&scaled, nemesis->run->scenario->cluster.scale);
-    if (node->role == DFS_ROLE_META) {
-        dfs_setup_meta(&scaled, &node->config.meta);
-        sim_bounds_meta(bounds, &node->config.meta.bounds);
-    } else if (node->role == DFS_ROLE_DATA) {
-        dfs_setup_data(&scaled, &node->config.data);
-        sim_bounds_data(bounds, &node->config.data.bounds);
-    } else {
-        dfs_setup_auth(&scaled, &node->config.auth);
-        sim_bounds_auth(bounds, &node->config.auth.bounds);
-    }
+    sim_cluster_setup(node, &scaled);
 }

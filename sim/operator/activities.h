@@ -15,7 +15,7 @@ void sim_commands_check(struct sim_console *console, uint32_t count);
 /* 0 stops and restarts the metadata server, 1 crashes it, and 2 has it write a checkpoint. Others do nothing. */
 void sim_commands_restart(struct sim_console *console, uint32_t how);
 
-/* sparse.c: enables all features and uses them. `has_trash`: no version expires meanwhile. */
+/* sparse.c: uses a sparse file. `has_trash`: no version expires meanwhile. */
 void sim_sparse_check(struct sim_console *console, bool has_trash);
 
 /* access.c: scopes, rate limits and join tokens. `joiner` must outlive the world. */

@@ -256,8 +256,6 @@ void sim_lifecycle_run(struct sim_lifecycle *life, struct sim_console *owner, ui
     run_phase(life, steps);
     if (acl_steps > 0 && !life_has_failed(life) &&
         sim_quota_has_room(owner, (uint64_t)acl_steps * LIFE_NEW_BYTES_MAX)) {
-        life_subject(life, "the owner enables ACLs");
-        (void)SIM_REQUEST(owner, DFS_OK, FEATURES, features, .enable = DFS_FEATURE_ACLS);
         life->has_acls = true;
         run_phase(life, acl_steps);
     }

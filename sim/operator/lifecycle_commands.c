@@ -66,20 +66,20 @@ static enum dfs_status send(struct sim_lifecycle *life, struct sim_console *cons
 {
     const struct dfs_text path = dfs_text_of(life->paths[change->name]);
     const struct dfs_text to_path = dfs_text_of(life->paths[change->to_name]);
-    const bool is_old = life_draw(life, 2) == 0; /* MOVE and REMOVE are of the first protocol */
+    const bool is_plain = life_draw(life, 2) == 0; /* as dfs mv and dfs rm send them */
     char value[16];
 
     switch ((int)change->verb) {
     case SIM_INODES_LINK:
         return SEND(console, LINK, link, .path = path, .to_path = to_path);
     case SIM_INODES_RENAME:
-        return is_old ? SEND(console, MOVE, move, .path = path, .to_path = to_path)
-                      : SEND(console, RENAME, rename, .path = path, .to_path = to_path);
+        return is_plain ? SEND(console, MOVE, move, .path = path, .to_path = to_path)
+                        : SEND(console, RENAME, rename, .path = path, .to_path = to_path);
     case SIM_INODES_EXCHANGE:
         return SEND(console, EXCHANGE, exchange, .path = path, .to_path = to_path);
     case SIM_INODES_REMOVE:
-        return is_old ? SEND(console, REMOVE, remove, .path = path)
-                      : SEND(console, UNLINK, unlink, .path = path, .kind = DFS_KIND_FILE);
+        return is_plain ? SEND(console, REMOVE, remove, .path = path)
+                        : SEND(console, UNLINK, unlink, .path = path, .kind = DFS_KIND_FILE);
     case SIM_INODES_RESTORE:
         return SEND(console, RESTORE, restore, .path = path, .version = number_of(life, change->trashed));
     case SIM_INODES_PURGE:

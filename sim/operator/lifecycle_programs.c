@@ -532,16 +532,16 @@ static void write_file(struct sim_lifecycle *life, struct life_program *program)
     }
 }
 
-/* libdfs replaces a file that it overwrites, unless it merges. By path, appends continue the file that is there, or
- * begin a new one. */
+/* By path, libdfs stores the whole file that it has overwritten. Appends continue the file that is there, or begin a
+ * new one. */
 static struct sim_inodes_change commit_of(struct sim_lifecycle *life, struct life_program *program)
 {
     const struct sim_inode_version *newest = &descriptor_of(life, program)->newest;
     const struct sim_inode_version *at_path = &life->model.names[program->name];
     const bool appends = program->use == LIFE_APPENDS;
-    const bool replaces = !program->is_mount && !appends && (!program->merges || falls_back(life, program));
+    const bool replaces = !program->is_mount && !appends && falls_back(life, program);
     const struct sim_bytes *base = replaces ? program->opened.content : newest->content;
-    struct sim_inodes_change change = {.verb = replaces ? SIM_INODES_REPLACE : SIM_INODES_EDIT,
+    struct sim_inodes_change change = {.verb = SIM_INODES_EDIT,
                                        .is_guest = program->is_guest,
                                        .name = program->name,
                                        .descriptor = place_of(life, program)};
@@ -594,6 +594,8 @@ static void commit(struct sim_lifecycle *life, struct life_program *program)
     life_subject(life, "%s syncs the file that it opened as %s", name_of(program), life->paths[program->name]);
     program->writes_count = 0;
     life_predict(life, &change);
+    if (change.separates) /* it must not erase another file that has taken the path */
+        life->permitted = (life->permitted & ~SIM_STATUS_BIT(DFS_OK)) | SIM_STATUS_BIT(DFS_PRECONDITION_FAILED);
     const enum dfs_status status = SIM_CALL(&program->calls, SYNC, handle, .handle = program->handle);
 
     if ((life->permitted & SIM_STATUS_BIT(status)) == 0)

@@ -40,27 +40,16 @@ static void poll_status(void *arg, struct sim_world *world)
                    arg);
 }
 
-/* A real leader refuses features that a standby cannot read. An older simulated one differs only in its protocol. */
-static bool is_half_upgraded(struct sim_cluster *cluster)
-{
-    uint32_t old = 0;
-
-    for (uint32_t i = 0; i < sim_cluster_metas(cluster); i++) {
-        const uint16_t protocol = sim_cluster_meta_node(cluster, i)->protocol;
-
-        old += protocol != 0 && protocol < DFS_SINCE_FORMAT_7;
-    }
-    return old > 0 && old < sim_cluster_metas(cluster);
-}
-
 static void enable_features(void *arg, struct sim_world *world)
 {
-    const struct dfs_m_features all = {.enable = sim_scenario_features(((struct sim_console *)arg)->run->scenario)};
     struct sim_console *console = arg;
+    struct dfs_m_features all = {.enable = DFS_FEATURES_ALWAYS};
 
+    if (console->run->scenario->cluster.stream_pair)
+        all.enable |= DFS_FEATURE_STREAM_PAIR;
     if (console->run->over)
         return;
-    if (console->is_busy || is_half_upgraded(console->run->cluster))
+    if (console->is_busy)
         sim_world_call(world, sim_world_now(world) + 10 * DFS_MILLISECONDS, enable_features, arg);
     else
         sim_console_send(console, DFS_CLIENT_FEATURES, &all, sizeof all);
@@ -127,7 +116,7 @@ void sim_operator_free(struct sim_operator *admin)
     dfs_free(admin);
 }
 
-/* Exact replies need servers that are either fault-free and of the current release, or data servers that are down. */
+/* Exact replies need upgraded metadata servers, and servers that are fault-free, or data servers that are down. */
 static bool is_predictable(const struct sim_run *run)
 {
     const struct sim_cluster *cluster = run->cluster;
@@ -142,8 +131,10 @@ static bool is_predictable(const struct sim_run *run)
         if (node->role == DFS_ROLE_META &&
             sim_disk_find(sim_host_disk(node->host), SIM_NOW, META_RESTORED_NAME) != NULL)
             return false;
+        if (node->role == DFS_ROLE_META && sim_node_is_previous(node))
+            return false;
         if (node->role != DFS_ROLE_CLIENT && (is_needed || sim_host_is_up(node->host)) &&
-            (sim_nemesis_touches(run->nemesis, i, 0) || node->protocol != 0))
+            sim_nemesis_touches(run->nemesis, i, 0))
             return false;
     }
     for (size_t i = 0; i < cluster->values_count; i++) {
@@ -192,8 +183,9 @@ bool sim_operator_finish(struct sim_operator *admin)
 
     if (SIM_EXEMPT(run, OPERATOR_LASTING_FAULT, !is_predictable(run))) {
         if (writes || words->status_ns > 0 || words->accounts_ns > 0 || words->shutdown)
-            SIM_UNCHECKED(run, "operator",
-                          "the operator's final steps were skipped, because of a lasting fault or an older protocol");
+            SIM_UNCHECKED(
+                run, "operator",
+                "the operator's final steps were skipped, because of a lasting fault or an unfinished upgrade");
         return false;
     }
     (void)sim_console_call(console, DFS_CLIENT_CLOSE, NULL, 0);
@@ -213,9 +205,9 @@ bool sim_operator_finish(struct sim_operator *admin)
         sim_accounts_finish(admin->accounts);
     if (words->lifecycle + words->lifecycle_acls > 0 && has_enough_servers(run))
         sim_lifecycle_run(admin->lifecycle, console, (uint32_t)words->lifecycle, (uint32_t)words->lifecycle_acls);
-    if (words->commands > 0 && words->snapshots_ns > 0 && run->scenario->cluster.features)
+    if (words->commands > 0 && words->snapshots_ns > 0)
         sim_catalog_check(console, (uint32_t)words->commands / 2);
-    if (words->commands > 0 && run->scenario->cluster.features)
+    if (words->commands > 0)
         sim_trash_check(console, (uint32_t)words->commands);
     if (admin->accounts != NULL) {
         sim_access_check(console, &admin->joiner);

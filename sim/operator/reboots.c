@@ -63,15 +63,12 @@ static bool share_host(const struct sim_node *a, const struct sim_node *b)
     return memcmp(sim_host_addr(a->host)->ip, sim_host_addr(b->host)->ip, sizeof sim_host_addr(a->host)->ip) == 0;
 }
 
-/* Valid until the next command. NULL: there is none, or it is from a release that promises nothing. */
+/* Valid until the next command. NULL: there is none. */
 static const struct dfs_m_health_done *status(struct reboots *self)
 {
-    const struct sim_node *leader;
-
     if (sim_console_call(self->console, DFS_CLIENT_HEALTH, NULL, 0) != DFS_OK)
         return NULL;
-    leader = sim_host_user(sim_cluster_meta_host(self->run->cluster));
-    return leader->protocol == 0 ? self->console->reply : NULL;
+    return self->console->reply;
 }
 
 /* Operations ------------------------------------------------------------------------------------------------------- */
@@ -376,7 +373,7 @@ void sim_reboots_check(struct sim_console *console, uint32_t count)
     const struct dfs_m_health_done *health = can_write ? status(&self) : NULL;
 
     if (health == NULL) {
-        SIM_UNCHECKED(self.run, "operator", "no host was rebooted, because of a lasting fault or an older protocol");
+        SIM_UNCHECKED(self.run, "operator", "no host was rebooted, because of a lasting fault");
         return;
     }
     note_working(&self, &working);

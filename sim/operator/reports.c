@@ -244,7 +244,7 @@ static void check_redundancy(struct sim_console *console, const struct census *c
     const bool lacks_servers = census->blocks == NULL && count_of(census->up) < census->replication;
 
     /* Repair puts three shards on one host if it has no other place. */
-    const bool needs_host = census->run->scenario->cluster.erasure && sim_findings(health, "ONE_HOST", NULL) > 0;
+    const bool needs_host = sim_scenario_may_code(census->run->scenario) && sim_findings(health, "ONE_HOST", NULL) > 0;
 
     SIM_TRUE(console, !needs_host || losses_survived(census, false) == 0);
     SIM_EQUAL(console, sim_text_is(health->health, "well"), under == 0 && !has_lost && !lacks_servers && !needs_host);
@@ -376,14 +376,14 @@ static void check_servers(struct sim_console *console, const struct census *cens
     SIM_EQUAL(console, active, count_of(census->up));
 }
 
-static void check_old_list(struct sim_console *console, const struct census *census)
+static void check_short_list(struct sim_console *console, const struct census *census)
 {
     const struct dfs_m_nodes_page *page;
     struct dfs_id after = {{0}};
     uint64_t replicas = 0;
     uint64_t used_bytes = 0;
 
-    sim_console_subject(console, "the list of data servers in protocol version 1");
+    sim_console_subject(console, "the short list of data servers");
     do {
         page = SIM_REQUEST(console, DFS_OK, NODES, nodes, .after = after);
         for (uint32_t i = 0; page != NULL && i < page->nodes_count; i++) {
@@ -602,7 +602,7 @@ static void check_all(struct sim_console *console, const struct census *census)
     check_settings(console);
     if (census->is_damaged)
         return;
-    check_old_list(console, census);
+    check_short_list(console, census);
     check_export(console, census);
     check_without(console, census, census->up & sim_world_draw(console->run->world, "operator-without", 0));
 }

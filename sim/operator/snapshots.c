@@ -36,7 +36,6 @@ struct sim_snapshotter {
     struct sim_console console;
     uint64_t draws;
     uint64_t retention_draws;
-    bool has_retention; /* every metadata server knows holds, and the uses of snapshots */
     uint32_t names;
     bool has_seen_any;
     dfs_time_ns cleans_since; /* 0: not yet */
@@ -125,7 +124,7 @@ static struct dfs_text any_folder(struct sim_snapshotter *self, const struct met
 
 static void create(struct sim_snapshotter *self, const struct meta_namespace *ns)
 {
-    const uint8_t use = draw_retention(self, 2) == 0 && self->has_retention ? (uint8_t)draw_retention(self, 3) : 0;
+    const uint8_t use = draw_retention(self, 2) == 0 ? (uint8_t)draw_retention(self, 3) : 0;
     const struct dfs_text path = any_folder(self, ns, use == DFS_SNAPSHOT_TEMPORARY);
     const uint64_t keep_ms = draw(self, 3) == 0 || use != 0 ? 1000 + draw(self, 4000) : 0;
     const bool is_protected = draw(self, 3) == 0;
@@ -441,15 +440,12 @@ static void act(struct sim_snapshotter *self, const struct meta_namespace *ns)
         judge(self, ns);
     sim_console_report(&self->console, "snapshots");
     self->snapshot = NULL;
-    self->has_retention = true;
-    for (uint32_t i = 0; i < sim_cluster_metas(self->console.run->cluster); i++)
-        self->has_retention &= sim_cluster_meta_node(self->console.run->cluster, i)->protocol == 0;
     self->has_seen_any |= ns->snapshots.by_tick.count > 0;
     if (self->console.run->over || (choice < 3 && draw(self, SNAPSHOTS_MAX) < ns->snapshots.by_tick.count))
         delete_one(self, ns);
     else if (choice < 3)
         create(self, ns);
-    else if (choice < 5 && self->has_retention && ns->snapshots.due != NULL)
+    else if (choice < 5 && ns->snapshots.due != NULL)
         retain(self, ns);
     else
         read_one(self, ns);
@@ -485,7 +481,7 @@ static bool at_rest(struct sim_run *run, void *arg, char *why, size_t room)
     const struct meta_namespace *ns = served(run);
 
     if (!self->has_seen_any)
-        SIM_UNCHECKED(run, "operator", "the operator took no snapshot; that needs \"features\"");
+        SIM_UNCHECKED(run, "operator", "the operator took no snapshot");
     self->cleans_since = self->cleans_since == 0 ? sim_world_now(run->world) : self->cleans_since;
     (void)snprintf(why, room, "the operator is still deleting snapshots");
     return ns == NULL ||
@@ -530,8 +526,7 @@ static void set_rotated(struct sim_console *console, const char *path, uint64_t 
     const struct dfs_m_set_snapshot set = {.path = dfs_text_of(path), .name = dfs_text_of(name), .deletes = deletes};
     const enum dfs_status status = sim_console_call(console, DFS_CLIENT_SET_SNAPSHOT, &set, sizeof set);
 
-    /* A restored backup may precede the feature. */
-    if (status != DFS_REFUSED && !(deletes && status == DFS_NOT_FOUND))
+    if (!deletes || status != DFS_NOT_FOUND)
         (void)sim_console_status(console, "SET_SNAPSHOT", status, DFS_OK);
 }
 

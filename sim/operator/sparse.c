@@ -25,21 +25,17 @@ static uint32_t draw(struct file *file, uint64_t count)
     return (uint32_t)sim_below(sim_world_draw(file->console->run->world, "operator-sparse", file->draws++), count);
 }
 
-static void enable(struct file *file)
+/* All features are on, and only the stream with two servers can be enabled. */
+static void check_features(struct sim_console *console)
 {
-    struct sim_console *console = file->console;
-    const struct sim_scenario *scenario = console->run->scenario;
+    const uint32_t all = DFS_FEATURES_ALWAYS | DFS_FEATURE_ACLS;
     const struct dfs_m_features_done *done = SIM_REQUEST(console, DFS_OK, FEATURES, features, 0);
+    const uint32_t features = done != NULL ? done->features : 0;
 
-    if (done != NULL && scenario->admin.features_ns == 0)
-        SIM_EQUAL(console, done->features, scenario->cluster.features ? sim_scenario_features(scenario) : 0);
-    if (done != NULL && done->features == 0) {
-        (void)sim_console_expect(console, DFS_REFUSED, "PUT", DFS_CLIENT_PUT, &file->put, sizeof file->put);
-        SIM_TRUE(console, !console->file.was_read);
-    }
+    SIM_EQUAL(console, features & ~DFS_FEATURE_STREAM_PAIR, all);
     (void)SIM_REQUEST(console, DFS_REFUSED, FEATURES, features, .enable = DFS_FEATURES_ALL + 1);
-    done = SIM_REQUEST(console, DFS_OK, FEATURES, features, .enable = sim_scenario_features(scenario));
-    SIM_TRUE(console, done != NULL && done->features == sim_scenario_features(scenario));
+    done = SIM_REQUEST(console, DFS_OK, FEATURES, features, .enable = all);
+    SIM_TRUE(console, done != NULL && done->features == features);
 }
 
 static uint64_t data_bytes(const struct file *file, uint64_t from, uint64_t to)
@@ -181,7 +177,7 @@ void sim_sparse_check(struct sim_console *console, bool has_trash)
 
     sim_console_subject(console, "a sparse file");
     console->file = (struct sim_console_file){.key = file.key, .size_bytes = file.size_bytes};
-    enable(&file);
+    check_features(console);
     const struct dfs_m_put_done *done =
         sim_console_expect(console, DFS_OK, "PUT", DFS_CLIENT_PUT, &file.put, sizeof file.put);
 

@@ -113,7 +113,6 @@ static void list(struct trash *self)
 
 static void begin(struct trash *self)
 {
-    (void)SIM_REQUEST(self->console, DFS_OK, FEATURES, features, .enable = DFS_FEATURE_FORMAT_7);
     (void)SIM_REQUEST(self->console, DFS_OK, MAKE, make, .path = dfs_text_of(TOP), .kind = DFS_KIND_FOLDER);
     for (uint32_t i = 0; i < FOLDERS; i++)
         make(self, i);

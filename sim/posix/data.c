@@ -311,7 +311,7 @@ static bool is_recalled(const struct check *check, const struct change *change, 
 {
     const struct sim_posix_history *history = check->history;
 
-    return change->kind != PUT && call->ended < history->delays_from && !history->has_older_hosts &&
+    return change->kind != PUT && call->ended < history->delays_from &&
            history->calls[change->call->open].ended + ANNOUNCE_NS < call->began &&
            (change->call->is_posix || (change->kind == APPEND && has_only_appends(check, change, call->ended)));
 }

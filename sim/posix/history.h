@@ -85,7 +85,6 @@ struct sim_posix_history {
     uint64_t losses_from;   /* write-behind has lost changes since then, so later names and data are not judged */
     uint64_t skews_from;    /* before this, all clocks agree */
     uint64_t wall_ns;       /* what they showed at time 0 */
-    bool has_older_hosts;   /* their protocol neither announces writers nor marks the times of writes */
     bool has_timed_commits; /* of all writes, not only of appends */
     uint64_t clock;
 };

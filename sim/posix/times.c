@@ -47,8 +47,6 @@ static const char *fault_of(const struct sim_posix_history *history, const struc
         return NULL;
     if (later->looked.changed_ns > now_ns || later->modified_ns > (int64_t)now_ns)
         return "a time in the future, unlike";
-    if (history->has_older_hosts)
-        return NULL;
     if (later->looked.changed_ns < seen_ns)
         return "a change whose ctime is before the old state was seen by";
     if (later->modified_ns > 0 && later->modified_ns < (int64_t)seen_ns)

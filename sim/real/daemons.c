@@ -1,7 +1,6 @@
 #include "sim/real/daemons.h"
 
 #include "core/base/mem.h"
-#include "core/setup/recommended.h"
 
 #include <signal.h>
 #include <stdio.h>
@@ -32,8 +31,6 @@ static size_t settings_words(const struct sim_cluster_words *cluster, char words
     size_t count = 0;
 
     dfs_settings_init(&plain);
-    if (cluster->recommended)
-        dfs_recommend_settings(&plain);
     for (size_t i = 0; i < DFS_SETTING_COUNT && count < room; i++) {
         const struct dfs_conf_key *row = &dfs_settings_table.rows[i];
         int64_t low;
@@ -230,7 +227,7 @@ bool sim_real_daemon_mount(const struct sim_real_daemons *daemons, uint32_t numb
 
 bool sim_real_daemon_drain(const struct sim_real_daemons *daemons, uint32_t number, bool on)
 {
-    const char *words[] = {"dfs", on ? "drain" : "undrain", daemons->list[number].node, NULL};
+    const char *words[] = {"dfs", "node", on ? "drain" : "undrain", daemons->list[number].node, NULL};
     const pid_t pid = sim_real_start(daemons->site, words, (struct sim_real_output){.out = NULL});
 
     return sim_real_finish(pid, SIM_REAL_COMMAND_LIMIT_NS) == 0;

@@ -47,7 +47,7 @@ void sim_real_daemon_leave(struct sim_real_daemons *daemons, uint32_t number);
 bool sim_real_daemon_unmount(const struct sim_real_daemons *daemons, uint32_t number);
 bool sim_real_daemon_mount(const struct sim_real_daemons *daemons, uint32_t number);
 
-/* Runs `dfs drain` or `dfs undrain` for a data server. true: metadata has accepted it. */
+/* Runs `dfs node drain` or `dfs node undrain` for a data server. true: metadata has accepted it. */
 bool sim_real_daemon_drain(const struct sim_real_daemons *daemons, uint32_t number, bool on);
 
 /* Sends a signal such as SIGSTOP. false: there is no such process. */

@@ -241,19 +241,13 @@ enum dfs_status sim_real_form(const struct sim_scenario *scenario, struct dfs_wh
                     scenario->cluster.stream_pair ? "stream_pair" : "auth_handover");
         return DFS_BAD_CONFIG;
     }
-    const bool is_recommended = scenario->cluster.recommended;
-    const char *differing = scenario->cluster.packs != is_recommended    ? "packs"
-                            : scenario->cluster.acls != is_recommended   ? "acls"
-                            : scenario->cluster.stream != is_recommended ? "stream"
-                                                                         : NULL;
-
-    if (differing != NULL) {
-        dfs_why_set(ret_why, "--real does not support the key \"%s\"; remove it, and choose with \"recommended\" alone",
-                    differing);
+    if (sim_scenario_is_migrated(scenario)) {
+        dfs_why_set(ret_why, "--real creates only new clusters; remove the keys \"features\", \"acls\", \"packs\", "
+                             "\"stream\" and \"erasure\"");
         return DFS_BAD_CONFIG;
     }
-    if (scenario->cluster.erasure) {
-        dfs_why_set(ret_why, "--real does not support the key \"erasure\"");
+    if (scenario->cluster.block_files) {
+        dfs_why_set(ret_why, "--real does not support the key \"block_files\"");
         return DFS_BAD_CONFIG;
     }
     if (scenario->cluster.colocated) {

@@ -45,9 +45,9 @@ static void step(struct real *real)
 /* End of the workload ----------------------------------------------------------------------------------------------- */
 
 /* Runs a `dfs` command and returns its JSON as a new reference; NULL: it failed. `path` may be NULL. */
-static json_t *facts_of(const struct real *real, const char *verb, const char *path)
+static json_t *facts_of(const struct real *real, const char *verb, const char *operand)
 {
-    const char *words[] = {"dfs", verb, "--json", path, NULL};
+    const char *words[] = {"dfs", verb, operand, "--json", NULL};
     char out[SIM_REAL_PATH_BYTES];
 
     sim_real_path(&real->site, out, "facts.out");
@@ -117,7 +117,7 @@ static bool all_whole(const struct real *real)
 {
     const struct sim_ledger *ledger = &real->clients.ledger;
     const int64_t replication = real->scenario->cluster.settings.replication;
-    json_t *nodes = facts_of(real, "nodes", NULL);
+    json_t *nodes = facts_of(real, "node", "list");
     const int64_t active = active_count(nodes);
     const int64_t possible = active < replication ? active : replication;
     struct census census = {real, possible > 0 ? possible : 1, nodes != NULL};

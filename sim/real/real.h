@@ -6,7 +6,7 @@
  * FUSE mounts (mounts.h).
  *
  * crash is SIGKILL, pause is SIGSTOP, leave is SIGTERM, and restart starts the daemon again. start_on moves the data
- * directory away and starts the daemon on an empty one. drain is `dfs drain`. partition and drop use the daemons' fault
+ * directory away and starts the daemon on an empty one. drain is `dfs node drain`. partition and drop use the daemons' fault
  * sockets; events come from their event logs.
  *
  * A scenario with a fault, trigger or step that real daemons cannot do ends with exit code 2, before anything is

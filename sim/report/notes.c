@@ -1,8 +1,6 @@
 /* Warns where a result does not mean what the scenario's author probably expects. */
 #include "sim/report/report.h"
 
-#include "core/setup/recommended.h"
-
 #define HUGE_BYTES 1000000000
 
 static bool inflates_latency(const struct sim_run *run)
@@ -37,17 +35,6 @@ static bool may_time_out(const struct sim_run *run)
     return cluster->holds.block_bytes > block_max && cluster->holds.file_bytes > block_max;
 }
 
-static bool raises_protocol(const struct sim_run *run)
-{
-    for (uint32_t i = 0; i < sim_hosts_count(sim_scenario_hosts(run->scenario)); i++) {
-        const struct sim_node *node = sim_host_user(sim_run_host(run, i));
-
-        if (node->has.protocol > sim_scenario_has(run->scenario, i).protocol)
-            return true;
-    }
-    return false;
-}
-
 static bool restores_beside_etcd(const struct sim_run *run)
 {
     for (size_t i = 0; i < run->scenario->faults_count && run->cluster->log != NULL; i++) {
@@ -55,13 +42,6 @@ static bool restores_beside_etcd(const struct sim_run *run)
             return true;
     }
     return false;
-}
-
-static bool mounts_lack_features(const struct sim_run *run)
-{
-    const struct sim_scenario *scenario = run->scenario;
-
-    return sim_scenario_mounts(scenario) > 0 && !scenario->cluster.features && scenario->admin.features_ns == 0;
 }
 
 static bool overrides_mount_mode(const struct sim_run *run)
@@ -84,20 +64,6 @@ static bool sets_for_mounts(const struct sim_run *run, uint32_t setting)
     return false;
 }
 
-static bool declines_recommended(const struct sim_run *run)
-{
-    return run->scenario->cluster.declines_recommended;
-}
-
-/* `scale` and the mounts have notes of their own. */
-static bool overrides_recommended(const struct sim_run *run)
-{
-    const struct sim_cluster_words *cluster = &run->scenario->cluster;
-    const uint32_t features = sim_scenario_features(run->scenario) | (cluster->packs ? DFS_FEATURE_PACKS : 0);
-
-    return cluster->recommended && !dfs_is_recommended(features, &cluster->settings);
-}
-
 static bool changes_mount_mode(const struct sim_run *run)
 {
     return sets_for_mounts(run, DFS_SETTING_AT_mount_mode);
@@ -110,7 +76,7 @@ static bool changes_write_behind(const struct sim_run *run)
 
 static bool scale_disables_packs(const struct sim_run *run)
 {
-    return run->scenario->cluster.packs && !sim_scenario_has_packs(run->scenario);
+    return !run->scenario->cluster.block_files && !sim_scenario_has_packs(run->scenario);
 }
 
 json_t *sim_notes_json(const struct sim_run *run)
@@ -123,14 +89,8 @@ json_t *sim_notes_json(const struct sim_run *run)
         {has_huge_files, "files of this size are slow to simulate; \"scale\" in \"cluster\" makes the run faster"},
         {may_time_out,
          "large scaled blocks cause false timeouts and losses; reduce \"block\" in \"holds\", or \"scale\""},
-        {raises_protocol,
-         "protocol 1 was raised to 5, which several metadata servers and client-side encryption require"},
         {restores_beside_etcd,
          "\"restored\" does not roll back etcd; to simulate a restore, use a single metadata server"},
-        {mounts_lack_features, "features are off, as after an upgrade; for a new cluster, set \"recommended\": true"},
-        {declines_recommended, "--recommended had no effect, because the scenario turns it or the features off, or has "
-                               "an older protocol"},
-        {overrides_recommended, "other keys of \"cluster\" override some of the recommended settings"},
         {overrides_mount_mode, "some mounts are private, because \"posix\" in \"mount\" overrides mount_mode"},
         {changes_mount_mode, "mounts keep their mode when \"set\" changes mount_mode; set it in \"config\" instead"},
         {changes_write_behind, "simulated mounts ignore a \"set\" of write_behind; set it in \"config\" instead"},

@@ -27,7 +27,6 @@ struct judging {
     const struct sim_audit_readers *readers;
     struct sim_host_set serving; /* only if files were preloaded */
     struct gap cut_off;
-    struct gap too_old;
     struct gap unsampled;
 };
 
@@ -118,18 +117,6 @@ static void lose(struct sim_run *run, const struct sim_audit_file *file, enum df
 
 /* Failed reads ----------------------------------------------------------------------------------------------------- */
 
-/* Older releases cannot read sliced files. */
-static bool needs_upgrade(const struct sim_run *run, const struct sim_audit_file *file)
-{
-    const struct meta_version *stored = stored_of(run, file);
-
-    if (file->status != DFS_IO || stored == NULL || !meta_version_is_sliced(stored))
-        return false;
-    const struct sim_node *leader = sim_host_user(sim_cluster_meta_host(run->cluster));
-
-    return leader->protocol != 0 || (file->get != NULL && run->cluster->clients[file->get->client].protocol != 0);
-}
-
 /* Its time in the trash has ended during the read, or had ended before a backup listed it again. */
 static bool has_left_trash(const struct sim_run *run, const struct sim_audit_file *file)
 {
@@ -173,13 +160,13 @@ static void judge_failure(struct judging *judging, const struct sim_audit_file *
     struct sim_run *run = judging->run;
     const enum sim_loss loss = loss_of(run, file);
 
-    if (!file->is_asked || needs_upgrade(run, file)) {
+    if (!file->is_asked) {
         if (loss == SIM_LOSS_GONE)
             lose(run, file, DFS_DATA_LOST);
         else if (sim_audit_namespace(run) == NULL && run->cluster->log == NULL && sim_lasting_is_wiped(run, 1))
             lose(run, file, DFS_NOT_FOUND);
         else
-            gap_add(file->is_asked ? &judging->too_old : &judging->cut_off, file);
+            gap_add(&judging->cut_off, file);
         return;
     }
     const bool is_reader_at_fault = loss == SIM_LOSS_NONE;
@@ -287,9 +274,6 @@ static void report_gaps(const struct judging *judging, enum sim_audit_pass pass)
         SIM_NOTHING(run, SIM_OF_AUDIT, "files",
                     "%llu stored files (such as %s) could not be verified at the end, because %s",
                     (unsigned long long)cut_off->count, cut_off->example, why);
-    if (SIM_EXEMPT(run, AUDIT_OLD_PROTOCOL, judging->too_old.count > 0))
-        SIM_UNCHECKED(run, "protocol", "%llu %s (such as %s) were not read back, because they need a newer protocol",
-                      (unsigned long long)judging->too_old.count, subjects[pass], judging->too_old.example);
     if (SIM_EXEMPT(run, AUDIT_SAMPLE, judging->unsampled.count > 0))
         SIM_UNCHECKED(run, "sample", "%llu of the %llu preloaded files were checked on the disks, but not read back",
                       (unsigned long long)judging->unsampled.count, (unsigned long long)run->files_held);

@@ -5,6 +5,8 @@
 #include "core/base/mem.h"
 #include "core/meta/journal/epochs.h"
 #include "core/meta/nodes/placement.h"
+#include "core/meta/persist/settings.h"
+#include "core/meta/state/namespace.h"
 #include "core/wire/grant.h"
 #include "sim/history/history.h"
 #include "sim/replicas/copies.h"
@@ -23,6 +25,13 @@
 
 /* How far a server may be ahead of its share. With less, the same few servers would always be chosen together. */
 #define SHARE_SLACK_BLOCKS 4
+
+/* All files are in this directory. */
+#define FOLDER_NAME "mix"
+#define FOLDER_NUMBER META_FOLDERS_FIRST
+
+/* The formats of the journal that the previous release wrote, by the features that it had. */
+enum { FORMAT_OF_NO_FEATURES = 5, FORMAT_OF_DEFAULT_FEATURES = 7, FORMAT_OF_ALL_FEATURES = 8 };
 
 struct build {
     struct sim_run *run;
@@ -66,7 +75,7 @@ static uint64_t content_of(const struct sim_run *run, uint64_t number)
 
 static const char *path_of(uint64_t number, char text[32])
 {
-    (void)snprintf(text, 32, "mix/%llu", (unsigned long long)(number - 1));
+    (void)snprintf(text, 32, FOLDER_NAME "/%llu", (unsigned long long)(number - 1));
     return text;
 }
 
@@ -293,15 +302,38 @@ static bool block_store(struct build *build, struct sim_held_block *block, size_
     return true;
 }
 
+/* It is implied, as if the first upload had created it. */
+static void folder_record(struct build *build)
+{
+    const dfs_wall_ns wall = sim_world_options_default().wall;
+
+    sim_image_put(build->image, META_RECORD_FOLDER,
+                  &(struct meta_r_folder){.number = FOLDER_NUMBER,
+                                          .parent = META_ROOT,
+                                          .name = dfs_text_of(FOLDER_NAME),
+                                          .mode = META_MODE_FOLDER,
+                                          .uid = DFS_NOBODY,
+                                          .gid = DFS_NOBODY,
+                                          .modified_ns = wall,
+                                          .changed_ns = wall,
+                                          .newest = FOLDER_NUMBER});
+}
+
 static void file_record(struct build *build, uint64_t number, const struct dfs_id *file, uint32_t digest)
 {
     const struct dfs_settings *settings = &build->run->cluster->options.settings;
     char path[32];
 
     DFS_ASSERT(build->plan.blocks > 0);
-    const struct meta_r_file record = {
+    const struct meta_r_file_2 record = {
         .file = *file,
-        .path = dfs_text_of(path_of(number, path)),
+        .folder = FOLDER_NUMBER,
+        .name = dfs_text_of(path_of(number, path) + strlen(FOLDER_NAME "/")),
+        .entry = meta_entry_of(number),
+        .mode = META_MODE_FILE,
+        .uid = DFS_NOBODY,
+        .gid = DFS_NOBODY,
+        .modified_ns = sim_world_options_default().wall,
         .current = 1,
         .version = number,
         .serial = number,
@@ -316,7 +348,7 @@ static void file_record(struct build *build, uint64_t number, const struct dfs_i
         .durability = settings->durability == DFS_SETTING_DURABILITY_ASYNC ? DFS_DURABILITY_ASYNC : DFS_DURABILITY_SYNC,
     };
 
-    sim_image_put(build->image, META_RECORD_FILE, &record);
+    sim_image_put(build->image, META_RECORD_FILE_2, &record);
 }
 
 static void blocks_record(struct build *build, const struct dfs_id *file)
@@ -402,6 +434,41 @@ static bool group_build(struct build *build, size_t index)
     return fits;
 }
 
+static struct meta_r_format format_of(const struct sim_cluster_options *options)
+{
+    struct meta_r_format format = {.format = FORMAT_OF_ALL_FEATURES, .least_reader = FORMAT_OF_NO_FEATURES};
+
+    if (!options->is_migrated)
+        return (struct meta_r_format){.format = META_FORMAT, .least_reader = META_FORMAT};
+    if ((options->features & DFS_FEATURE_FORMAT_8) != 0)
+        format.least_reader = FORMAT_OF_ALL_FEATURES;
+    else if (options->features != 0)
+        format.least_reader = FORMAT_OF_DEFAULT_FEATURES;
+    return format;
+}
+
+/* Begins the checkpoint with what the metadata server would have stored when it created the cluster. */
+static struct sim_image *image_new(const struct sim_run *run, uint64_t files)
+{
+    const struct sim_cluster *cluster = run->cluster;
+    struct sim_image *image = sim_image_new(&cluster->id, mark_of(run), files, format_of(&cluster->options));
+    struct dfs_w_value values[DFS_META_SETTING_COUNT];
+    struct meta_r_settings settings = {.values = values};
+
+    if (cluster->options.features != 0)
+        sim_image_put(image, META_RECORD_FEATURES, &(struct meta_r_features){cluster->options.features});
+    for (enum dfs_meta_setting setting = 0; setting < DFS_META_SETTING_COUNT; setting++) {
+        const struct dfs_meta_initial *initial = &cluster->meta.config.meta.initial_settings[setting];
+
+        if (initial->is_set)
+            values[settings.values_count++] =
+                (struct dfs_w_value){dfs_text_of(meta_setting_name(setting)), initial->value};
+    }
+    if (settings.values_count > 0)
+        sim_image_put(image, META_RECORD_SETTINGS, &settings);
+    return image;
+}
+
 bool sim_holds_build(struct sim_run *run)
 {
     const size_t plans = sim_holds_plans(run->scenario);
@@ -409,19 +476,22 @@ bool sim_holds_build(struct sim_run *run)
     uint64_t files = 0;
     bool fits = true;
 
-    if (plans == 0)
+    if (plans == 0) {
+        /* A server of the previous release creates such a journal itself. */
+        if (run->cluster->options.is_migrated && run->cluster->meta.has.protocol == 0)
+            sim_image_end(image_new(run, 0), run->cluster->meta.disk);
         return true;
+    }
     for (size_t i = 0; i < plans; i++)
         files += sim_holds_plan(run->scenario, i).files;
     build.bytes = dfs_alloc(DFS_BLOCK_BYTES_MAX + DATA_FOOTER_BYTES_MAX);
-    build.image = sim_image_new(&run->cluster->id, build.mark, files);
+    build.image = image_new(run, files);
     ring_fill(&build);
     shares_fill(&build);
     nodes_record(&build);
+    folder_record(&build);
     for (size_t i = 0; fits && i < plans; i++)
         fits = group_build(&build, i);
-    if (run->cluster->options.features != 0)
-        sim_image_put(build.image, META_RECORD_FEATURES, &(struct meta_r_features){run->cluster->options.features});
     sim_image_end(build.image, run->cluster->meta.disk);
     if (!fits)
         sim_run_verdict(run, SIM_STUCK,

@@ -14,7 +14,8 @@
 /* Of these files, about so many are read back at the end, drawn by the seed. */
 #define SIM_HELD_READ 100
 
-/* Before the cluster starts. false: not all copies found room, and the verdict says so. */
+/* Before the cluster starts. A cluster that lacks features gets a checkpoint even without files.
+ * false: not all copies found room, and the verdict says so. */
 bool sim_holds_build(struct sim_run *run);
 
 /* At time 0: tells the ledger and all listeners that the files were put and acknowledged. */

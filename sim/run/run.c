@@ -367,10 +367,7 @@ static struct sim_cluster_host host_has(const void *arg, uint32_t number)
     host.site = sim_host_site(sim_scenario_hosts(scenario), number);
     host.slot = sim_scenario_slot(scenario, number, &host.first);
     host.port_bytes_per_second = (uint64_t)has.bandwidth_bytes_per_s;
-    /* Version 1 knows neither standbys nor encryption. */
-    const bool needs_5 = scenario->cluster.metadata > 1 || sim_scenario_may_seal(scenario);
-
-    host.protocol = has.protocol == DFS_PROTOCOL_1 && needs_5 ? DFS_SINCE_DIRECTORIES : (uint16_t)has.protocol;
+    host.protocol = has.protocol == DFS_PROTOCOL_PREVIOUS ? DFS_PROTOCOL_PREVIOUS : 0;
     host.is_fast = has.fast;
     host.upgraded_ns = (dfs_duration_ns)has.upgraded_ns;
     return host;
@@ -384,7 +381,11 @@ static struct sim_cluster_options cluster_options(const struct sim_scenario *sce
         .has_auth2 = scenario->cluster.auth > 1,
         .is_colocated = scenario->cluster.colocated,
         .one_address = scenario->cluster.one_address,
-        .features = scenario->cluster.features ? sim_scenario_features(scenario) : 0,
+        .features = sim_scenario_features(scenario),
+        .is_migrated = sim_scenario_is_migrated(scenario),
+        .is_recommended = scenario->cluster.recommended,
+        .in_file = sim_scenario_in_file(scenario),
+        .has_block_files = !sim_scenario_has_packs(scenario),
         .clients = (uint32_t)scenario->cluster.clients,
         .gateways = (uint32_t)scenario->s3.gateways,
         .mounts = sim_scenario_mounts(scenario),

@@ -64,14 +64,6 @@ static void begin_writer(struct program *program, unsigned how)
     s3->writers = program->writer;
 }
 
-/* Older journals have no marks for unfinished files. */
-static bool has_marks(const struct sim_s3 *s3)
-{
-    const struct dfs_meta *leader = sim_cluster_meta(s3->run->cluster);
-
-    return leader != NULL && (leader->records->features & DFS_FEATURE_FORMAT_8) != 0;
-}
-
 static void follow_writer(struct program *program, const struct sim_call *done)
 {
     struct sim_s3_writer *writer = program->writer;
@@ -81,7 +73,7 @@ static void follow_writer(struct program *program, const struct sim_call *done)
         program->writer = NULL;
     } else if (done->kind == SIM_CALL_OPEN) {
         writer->entry = done->file.entry;
-        writer->is_unfinished = (done->how & (SIM_OPEN_TRUNCATES | SIM_OPEN_EXCLUSIVE)) != 0 && has_marks(program->s3);
+        writer->is_unfinished = (done->how & (SIM_OPEN_TRUNCATES | SIM_OPEN_EXCLUSIVE)) != 0;
     }
 }
 

@@ -110,7 +110,8 @@ static const struct dfs_conf_key operator_rows[] = {
      .type = DFS_KEY_DURATION,
      .offset = offsetof(struct sim_operator_words, features_ns),
      .min = SIM_MS,
-     .help = "The simulated operator enables the features of a new cluster at this time."},
+     .help = "The simulated operator runs `dfs features enable` at this time. With `stream_pair`, the journal leaves "
+             "etcd only then."},
     {.name = "snapshots",
      .type = DFS_KEY_DURATION,
      .offset = offsetof(struct sim_operator_words, snapshots_ns),
@@ -174,7 +175,7 @@ static const struct dfs_conf_key operator_rows[] = {
      .default_text = "false",
      SIM_NOT_DRAWN("swarm_durability.c sets it together with forged replicas"),
      .help = "Before the final audit, the simulated operator waits for drains, runs a deep check, and resolves the "
-             "blocks whose replicas differ. All servers must have the current protocol by then."},
+             "blocks whose replicas differ."},
     {.name = "shutdown",
      .type = DFS_KEY_FLAG,
      .offset = offsetof(struct sim_operator_words, shutdown),
@@ -256,16 +257,14 @@ static const struct dfs_conf_key mount_rows[] = {
     {.name = "hard",
      .type = DFS_KEY_FLAG,
      .offset = offsetof(struct sim_mount_words, hard),
-     .default_text = "false",
-     .help = "Wait through outages of any length, as `dfs mount --hard` does. If `mount_mode` is posix and this "
-             "object has no `posix`, the default is true."},
+     .default_text = "true",
+     .help = "Wait through outages of any length. If false, calls fail as with `dfs mount --soft`."},
     {.name = "posix",
      .type = DFS_KEY_COUNT,
      .offset = offsetof(struct sim_mount_words, posix),
      .max = SIM_MOUNTS_ALL,
-     .default_text = "0",
-     .help = "Number of mounts, beginning with the first, that behave as with `dfs mount --posix`. The others are "
-             "private. If the setting `mount_mode` is posix, the default is all mounts."},
+     .help = "Number of mounts, beginning with the first, that have the posix mode. The others are private. The "
+             "default is all mounts, or none if the setting `mount_mode` is private."},
     {.name = "cached_names",
      .type = DFS_KEY_COUNT,
      .offset = offsetof(struct sim_mount_words, cached_names),
@@ -418,41 +417,45 @@ static const struct dfs_conf_key cluster_rows[] = {
      .type = DFS_KEY_FLAG,
      .offset = AT(recommended),
      .default_text = "false",
-     .help = "Start with the features and settings that this release recommends, as `dfs cluster init --recommended` "
-             "does. `acls`, `packs`, `mount` and `config` override single ones."},
+     .help =
+         "Store the defaults of `mount_mode`, `ack`, `risky_copies` and `trash_when_full` in the cluster, as `dfs cluster init --recommended` does, except those that `config` sets."},
     {.name = "features",
      .type = DFS_KEY_FLAG,
      .offset = AT(features),
-     .default_text = "false",
-     .help = "Start with the features of a new cluster, except ACLs and packs. Otherwise, the cluster behaves like an "
-             "upgraded one before `dfs features enable`."},
+     .default_text = "true",
+     .help =
+         "If false, the cluster begins with a journal that lacks all features, which the first leader of this release migrates. To delay that, give the metadata servers an older `protocol`."},
     {.name = "acls",
      .type = DFS_KEY_FLAG,
      .offset = AT(acls),
-     .default_text = "false",
-     .help = "Add the feature acls to `features`, which all mounts then use."},
+     .default_text = "true",
+     .help = "If false, the first journal lacks this feature; see `features`."},
     {.name = "erasure",
      .type = DFS_KEY_FLAG,
      .offset = AT(erasure),
-     .default_text = "false",
-     .help = "Add the feature erasure to `features`. The fault `storage` then has blocks converted."},
+     .default_text = "true",
+     .help = "If false, the first journal lacks this feature; see `features`."},
     {.name = "packs",
      .type = DFS_KEY_FLAG,
      .offset = AT(packs),
-     .default_text = "false",
-     .help =
-         "Add the feature packs to `features`, unless the cluster has a `scale`. Lower `data_log_bytes` to make the "
-         "logs wrap."},
+     .default_text = "true",
+     .help = "If false, the first journal lacks this feature; see `features`."},
     {.name = "stream",
      .type = DFS_KEY_FLAG,
      .offset = AT(stream),
-     .default_text = "false",
-     .help = "Add the feature stream to `features`: with three or more metadata servers, the journal leaves etcd."},
+     .default_text = "true",
+     .help = "If false, the first journal lacks this feature; see `features`."},
     {.name = "stream_pair",
      .type = DFS_KEY_FLAG,
      .offset = AT(stream_pair),
      .default_text = "false",
-     .help = "With `stream`, two metadata servers are enough, as after `dfs features enable stream --yes`."},
+     .help = "Two metadata servers stream the journal too, as after `dfs features enable stream --yes`."},
+    {.name = "block_files",
+     .type = DFS_KEY_FLAG,
+     .offset = AT(block_files),
+     .default_text = "false",
+     .help =
+         "Data servers store each block in a file of its own, even a small one. A cluster with a `scale` always does."},
     {.name = "auth_handover",
      .type = DFS_KEY_FLAG,
      .offset = AT(auth_handover),
@@ -854,21 +857,6 @@ static enum dfs_status check_mounts(struct dfs_key_reader *reader, const struct 
     return DFS_OK;
 }
 
-static enum dfs_status check_snapshots(struct dfs_key_reader *reader, const struct dfs_json_node *object,
-                                       const struct sim_scenario *scenario)
-{
-    for (size_t i = 0; i < scenario->works_count && !scenario->cluster.features && scenario->admin.features_ns == 0;
-         i++) {
-        const struct sim_work *work = &scenario->works[i];
-
-        if (work->is_mix ? work->weights[SIM_OP_SNAPSHOT] > 0 : work->kind == SIM_OP_SNAPSHOT)
-            return dfs_key_refuse(reader, dfs_json_get(reader->doc, object, "workload"),
-                                  "the snapshot on line %u needs features; set \"features\" to true in \"cluster\"",
-                                  work->line);
-    }
-    return DFS_OK;
-}
-
 static bool rolls_back_all_metadata(const struct sim_scenario *scenario, const struct sim_fault *fault)
 {
     const struct sim_host_counts counts = sim_scenario_hosts(scenario);
@@ -922,17 +910,6 @@ static enum dfs_status check_journal(struct dfs_key_reader *reader, const struct
     return DFS_OK;
 }
 
-static bool decides_features(const struct dfs_json_doc *doc, const struct dfs_json_node *object,
-                             const struct sim_scenario *scenario)
-{
-    const struct dfs_json_node *cluster = dfs_json_get(doc, object, "cluster");
-
-    for (size_t i = 0; i < scenario->cluster.owns_count; i++)
-        if (scenario->cluster.owns[i].protocol != 0 && scenario->cluster.owns[i].protocol < DFS_SINCE_SNAPSHOTS)
-            return true;
-    return scenario->admin.features_ns > 0 || (cluster != NULL && dfs_json_get(doc, cluster, "features") != NULL);
-}
-
 static enum dfs_status check(struct dfs_key_reader *reader, const struct dfs_json_node *object, void *base)
 {
     struct sim_scenario *scenario = base;
@@ -944,17 +921,7 @@ static enum dfs_status check(struct dfs_key_reader *reader, const struct dfs_jso
 
     if (reading->overrides.metadata > 0)
         scenario->cluster.metadata = reading->overrides.metadata;
-    if (reading->overrides.features && !decides_features(reader->doc, object, scenario))
-        scenario->cluster.features = true;
-    if (sim_recommended_settle(reader, cluster, scenario) != DFS_OK)
-        return DFS_BAD_CONFIG;
-    if ((scenario->cluster.packs || scenario->cluster.acls || scenario->cluster.stream || scenario->cluster.erasure) &&
-        !scenario->cluster.features && scenario->admin.features_ns == 0)
-        return dfs_key_refuse(reader, cluster, "\"%s\" needs the other features; set \"features\" to true",
-                              scenario->cluster.packs     ? "packs"
-                              : scenario->cluster.erasure ? "erasure"
-                              : scenario->cluster.acls    ? "acls"
-                                                          : "stream");
+    sim_defaults_settle(reader, cluster, &scenario->cluster);
     if (!has_cluster)
         scenario->cluster.settings.scrypt_n = SCRYPT_N_IN_SCENARIOS;
     if (check_tokens(reader, object, scenario) != DFS_OK && !dfs_key_keep(reader))
@@ -967,7 +934,7 @@ static enum dfs_status check(struct dfs_key_reader *reader, const struct dfs_jso
         return DFS_BAD_CONFIG;
     if ((reading->cluster_is_read || !has_cluster) &&
         (sim_s3_check(reader, object, scenario) != DFS_OK || sim_sync_check(reader, object, scenario) != DFS_OK ||
-         check_snapshots(reader, object, scenario) != DFS_OK) &&
+         sim_upgrade_check(reader, cluster, scenario) != DFS_OK) &&
         !dfs_key_keep(reader))
         return DFS_BAD_CONFIG;
     if (dfs_json_get(reader->doc, object, "duration") == NULL)
@@ -1079,6 +1046,7 @@ void sim_scenario_init(struct sim_scenario *scenario)
     dfs_keytable_defaults(&sim_scenario_table, scenario);
     scenario->version = SIM_SCENARIO_VERSION;
     scenario->cluster.settings.scrypt_n = SCRYPT_N_IN_SCENARIOS;
+    sim_mount_defaults(&scenario->cluster.settings, &scenario->cluster.mount);
     scenario->network.latency = (struct dfs_spread){.low = LATENCY_LOW_NS, .high = LATENCY_HIGH_NS};
     scenario->network.latency_seen = true;
     scenario->disk.latency = (struct dfs_spread){.low = DISK_LATENCY_NS, .high = DISK_LATENCY_NS};

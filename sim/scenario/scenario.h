@@ -249,14 +249,16 @@ struct sim_cluster_words {
     uint16_t *zone_of; /* by sim_host_place; NULL: no entry of "hosts" gives a zone */
     int64_t scale;
     struct sim_holds_words holds;
-    bool recommended;          /* only changes the defaults of other keys; see sim_scenario_is_recommended */
-    bool declines_recommended; /* the option --recommended was given, and does not apply */
+    uint64_t named; /* the settings of new_defaults.h that "config" has, as in dfs_meta_config.in_file */
+    bool recommended;
+    /* What the first journal has; see sim_scenario_features. */
     bool features;
     bool acls;
     bool stream;
-    bool stream_pair;
     bool erasure;
-    bool packs; /* see sim_scenario_has_packs */
+    bool packs;
+    bool stream_pair;
+    bool block_files; /* see sim_scenario_has_packs */
     bool one_address;
     bool colocated;
     bool auth_handover;
@@ -299,6 +301,7 @@ struct sim_cluster_words {
     X(power_cut) \
     X(in_sync) \
     X(cluster_settings) \
+    X(migration) \
     X(discovery) \
     X(sessions) \
     X(successors) \
@@ -490,8 +493,8 @@ enum dfs_status sim_scenario_read(struct sim_scenario *scenario, const char *fil
 
 struct sim_overrides {
     uint32_t metadata; /* servers, whatever the document says; 0: as it says */
-    bool features;     /* on, unless the document sets them, enables them later, or has a host with an older protocol */
-    bool recommended;  /* likewise, but a document that sets the features to true gets it too */
+    bool recommended;  /* on, unless the document has that key */
+    bool is_private;   /* mount_mode, unless the document chooses the modes */
 };
 
 /* The same, with changes to the cluster. */
@@ -561,16 +564,26 @@ int64_t sim_holds_block_max(const struct sim_scenario *scenario);
 /* Turns the keys into options for the simulated network. `base` has the values of keys that were not given. */
 struct sim_link_options sim_network_options(const struct sim_network *network, const struct sim_link_options *base);
 
-/* Gives a scenario that a program makes the values that "recommended": true gives a file. */
-void sim_scenario_recommend(struct sim_scenario *scenario);
+/* Whether the cluster is new, and has none of the alternatives to the defaults of new_defaults.h, to hard mounts and to
+ * packs. */
+bool sim_scenario_is_default(const struct sim_scenario *scenario);
 
-/* Whether the cluster starts with every recommended feature and setting, and all mounts follow mount_mode. */
-bool sim_scenario_is_recommended(const struct sim_scenario *scenario);
+/* Whether an earlier release has created the cluster. */
+bool sim_scenario_is_migrated(const struct sim_scenario *scenario);
+
+/* Whether a metadata server begins with the previous release. */
+bool sim_scenario_has_previous_metadata(const struct sim_scenario *scenario);
+
+/* The settings of new_defaults.h that the configuration files name, as in dfs_meta_config.in_file. */
+uint64_t sim_scenario_in_file(const struct sim_scenario *scenario);
 
 /* A scaled cluster has none, because data servers would pack its large blocks too, and repair them too fast. */
 bool sim_scenario_has_packs(const struct sim_scenario *scenario);
 
-/* The DFS_FEATURE_... that the cluster starts with, or that the operator enables. */
+/* Whether blocks may be stored as shards at some time. */
+bool sim_scenario_may_code(const struct sim_scenario *scenario);
+
+/* The DFS_FEATURE_... of the cluster's first journal. */
 uint32_t sim_scenario_features(const struct sim_scenario *scenario);
 
 #endif

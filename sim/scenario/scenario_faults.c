@@ -366,7 +366,7 @@ static const struct dfs_conf_key quota_rows[] = {
      .type = DFS_KEY_SIZE,
      .offset = AT(quota.trash_bytes),
      .seen = SEEN(quota.trash_seen),
-     .help = "The limit on a directory's trash (default: none). It requires `cluster.features`."},
+     .help = "The limit on a directory's trash (default: none)."},
 };
 static const struct dfs_keytable quota_table = {.name = "quota", SIM_ROWS(quota_rows)};
 
@@ -781,11 +781,13 @@ static const struct dfs_conf_key rows[] = {
                  "connections fails; those already open keep working."),
     KIND(WRONG_ADDRESS, "wrong_address", DFS_KEY_CUSTOM, HOST_OR(wrong_address_table, "wrong_address"),
          .help = "A configured address points to the wrong host, or to none."),
-    KIND(DRAIN, "drain", DFS_KEY_CUSTOM, OF_HOSTS,
-         .help = "An operator drains the data server with `dfs drain`, and runs `dfs undrain` when the fault ends."),
+    KIND(
+        DRAIN, "drain", DFS_KEY_CUSTOM, OF_HOSTS,
+        .help =
+            "An operator drains the data server with `dfs node drain`, and runs `dfs node undrain` when the fault ends."),
     KIND(UNDRAIN, "undrain", DFS_KEY_CUSTOM, OF_HOSTS,
          SIM_NOT_DRAWN("random scenarios shut drained servers down instead of returning them to service"),
-         .help = "An operator runs `dfs undrain`."),
+         .help = "An operator runs `dfs node undrain`."),
     KIND(REBALANCE, "rebalance", DFS_KEY_CUSTOM, BY_HAND(rebalance_read, "{\"const\":true}"),
          .help = "An operator runs `dfs rebalance`, which moves blocks to emptier data servers."),
     KIND(JOURNAL, "journal", DFS_KEY_CUSTOM,

@@ -219,13 +219,19 @@ void sim_expect_defaults(struct sim_expect *expect);
 
 #define SIM_ROWS(array) .rows = (array), .count = sizeof(array) / sizeof((array)[0])
 
-/* scenario_recommended.c: applies "recommended" and mount_mode to the keys that `node` lacks. That is the document's
- * "cluster", or NULL. */
-enum dfs_status sim_recommended_settle(struct dfs_key_reader *reader, const struct dfs_json_node *node,
-                                       struct sim_scenario *scenario);
+/* scenario_defaults.c: completes the keys that `node` lacks. That is the document's "cluster", or NULL. */
+void sim_defaults_settle(struct dfs_key_reader *reader, const struct dfs_json_node *node,
+                         struct sim_cluster_words *cluster);
 
-/* Changes `defaults` to the values that the reader gives the keys which a file with this cluster leaves out. */
-void sim_recommended_defaults(const struct sim_cluster_words *cluster, struct sim_cluster_words *defaults);
+/* Refuses a first journal and releases of hosts that no real cluster could have. */
+enum dfs_status sim_upgrade_check(struct dfs_key_reader *reader, const struct dfs_json_node *node,
+                                  const struct sim_scenario *scenario);
+
+/* Sets the keys of "mount" whose defaults are settings. */
+void sim_mount_defaults(const struct dfs_settings *settings, struct sim_mount_words *mount);
+
+/* scenario_own.c: refuses the key "protocol" of `object` if this release cannot talk to that version. */
+enum dfs_status sim_protocol_check(struct dfs_key_reader *reader, const struct dfs_json_node *object, int64_t protocol);
 
 /* scenario_script.c */
 enum dfs_status sim_script_lines_read(struct dfs_key_reader *reader, const struct dfs_conf_key *row,

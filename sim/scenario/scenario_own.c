@@ -1,5 +1,5 @@
 /* "cluster": {"hosts": [...]}: zone, bandwidth, capacity, disk and time of arrival of single hosts. */
-#include "core/wire/capability.h"
+#include "core/wire/previous.h"
 #include "sim/scenario/scenario_internal.h"
 
 #include "core/base/mem.h"
@@ -84,9 +84,10 @@ static const struct dfs_conf_key rows[] = {
     {.name = "protocol",
      .type = DFS_KEY_COUNT,
      .offset = AT(protocol),
-     .min = DFS_PROTOCOL_LEAST,
+     .min = 1,
      .max = DFS_PROTOCOL_MOST,
-     .help = "The newest protocol version that these hosts offer: 1, or 5 to 9 (the default)."},
+     .help =
+         "The newest protocol version that these hosts offer: 9, as release 0.6 does, or 10 (the default). A metadata server of protocol 9 also has the defaults of 0.6, and does not migrate the journal."},
     {.name = "upgraded",
      .type = DFS_KEY_DURATION,
      .offset = AT(upgraded_ns),
@@ -95,14 +96,23 @@ static const struct dfs_conf_key rows[] = {
              "offer the newest protocol version."},
 };
 
+enum dfs_status sim_protocol_check(struct dfs_key_reader *reader, const struct dfs_json_node *object, int64_t protocol)
+{
+    if (protocol == 0 || protocol >= DFS_PROTOCOL_PREVIOUS)
+        return DFS_OK;
+    return dfs_key_refuse(reader, dfs_json_get(reader->doc, object, "protocol"),
+                          "protocol %lld is no longer supported; use %d to simulate an upgrade from the previous "
+                          "release, or remove this key",
+                          (long long)protocol, DFS_PROTOCOL_PREVIOUS);
+}
+
 static enum dfs_status check(struct dfs_key_reader *reader, const struct dfs_json_node *object, void *base)
 {
     static const char *const of_data[] = {"capacity", "stored", "other", "filesystem"};
     struct sim_own *own = base;
 
-    if (own->protocol > DFS_PROTOCOL_1 && own->protocol < DFS_SINCE_NEGOTIATION)
-        return dfs_key_refuse(reader, dfs_json_get(reader->doc, object, "protocol"),
-                              "expected 1, or 5 to 9; the other versions were never released");
+    if (sim_protocol_check(reader, object, own->protocol) != DFS_OK)
+        return DFS_BAD_CONFIG;
     if (own->upgraded_ns != 0 && own->protocol == 0)
         return dfs_key_refuse(reader, object, "missing key \"protocol\" (the version before the upgrade)");
     if (own->zone_seen && own->zone.kind != SIM_HOST_ZONE)

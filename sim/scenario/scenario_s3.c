@@ -58,8 +58,7 @@ static const struct dfs_conf_key rows[] = {
     ROW("day", DFS_KEY_DURATION, day_ns, 100 * SIM_MS, 86400000 * SIM_MS, "1s",
         SIM_DRAWN(50, 300 * SIM_MS, 2000 * SIM_MS), .help = "The length of a day in lifecycle rules."),
     ROW("vault_requests", DFS_KEY_COUNT, vault_requests, 0, 10000, "0", SIM_DRAWN(70, 60, 160),
-        .help = "Number of operations on the bucket `vault`, which has versioning and object lock. They need journal "
-                "format 8, as in a recommended cluster."),
+        .help = "Number of operations on the bucket `vault`, which has versioning and object lock."),
 };
 
 static enum dfs_status check(struct dfs_key_reader *reader, const struct dfs_json_node *object, void *base)
@@ -72,11 +71,10 @@ static enum dfs_status check(struct dfs_key_reader *reader, const struct dfs_jso
     return DFS_OK;
 }
 
-const struct dfs_keytable sim_s3_table = {
-    .name = "s3",
-    SIM_ROWS(rows),
-    .check = check,
-    .help = "S3 gateways for the directory s3, and random requests to them. The cluster needs `features`."};
+const struct dfs_keytable sim_s3_table = {.name = "s3",
+                                          SIM_ROWS(rows),
+                                          .check = check,
+                                          .help = "S3 gateways for the directory s3, and random requests to them."};
 
 enum dfs_status sim_s3_check(struct dfs_key_reader *reader, const struct dfs_json_node *object,
                              const struct sim_scenario *scenario)
@@ -85,14 +83,7 @@ enum dfs_status sim_s3_check(struct dfs_key_reader *reader, const struct dfs_jso
 
     if (node == NULL)
         return DFS_OK;
-    if (!scenario->cluster.features)
-        return dfs_key_refuse(reader, node, "gateways need all features; set \"features\" to true in \"cluster\"");
     if (scenario->cluster.clients + scenario->s3.gateways > SIM_CLIENTS_MAX)
         return dfs_key_refuse(reader, node, "a cluster has at most %d clients and gateways together", SIM_CLIENTS_MAX);
-    for (size_t i = 0; i < scenario->cluster.owns_count; i++) {
-        if (scenario->cluster.owns[i].protocol != 0)
-            return dfs_key_refuse(reader, node,
-                                  "gateways need the current release; remove \"protocol\" from \"hosts\"");
-    }
     return DFS_OK;
 }

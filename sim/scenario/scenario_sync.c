@@ -1,5 +1,5 @@
 /* The keys "trees" and "mirror", which run the tree engine. */
-#include "core/wire/capability.h"
+#include "core/wire/previous.h"
 #include "sim/scenario/scenario_internal.h"
 
 #include "core/meta/state/namespace.h"
@@ -27,9 +27,9 @@ static const struct dfs_conf_key trees_rows[] = {
     ROW("obstacles", DFS_KEY_SHARE, obstacles_ppb, 0, 0, "0.4", SIM_DRAWN(50, 0, 800000000),
         .help = "Fraction of the commands that meet a tight quota, a full disk, an unreadable file, foreign work in "
                 "the target, or a source that changes or expires."),
-    ROW("protocol", DFS_KEY_COUNT, protocol, DFS_PROTOCOL_7, DFS_PROTOCOL_MOST, NULL,
-        SIM_DRAWN(12, DFS_PROTOCOL_7, DFS_PROTOCOL_7),
-        .help = "The newest protocol version that the commands offer (default: the current one)."),
+    ROW("protocol", DFS_KEY_COUNT, protocol, 1, DFS_PROTOCOL_MOST, NULL,
+        SIM_DRAWN(12, DFS_PROTOCOL_PREVIOUS, DFS_PROTOCOL_PREVIOUS),
+        .help = "The newest protocol version that the commands offer: 9, or 10 (the default)."),
     ROW("window", DFS_KEY_COUNT, window, 1, 64, "4", SIM_DRAWN(70, 1, 8),
         .help = "Number of entries that a command works on at a time."),
     ROW("page", DFS_KEY_COUNT, page, 1, 1000, "4", SIM_DRAWN(70, 1, 8), .help = "Number of entries in a listing."),
@@ -44,7 +44,7 @@ static const struct dfs_conf_key trees_rows[] = {
 const struct dfs_keytable sim_trees_table = {
     .name = "trees",
     SIM_ROWS(trees_rows),
-    .help = "Random restores, copies, imports and mirrors below the directory trees. The cluster needs `features`."};
+    .help = "Random restores, copies, imports and mirrors below the directory trees."};
 
 static const struct dfs_conf_key mirror_rows[] = {
     {.name = "interval",
@@ -85,20 +85,16 @@ const struct dfs_keytable sim_mirror_table = {
     SIM_ROWS(mirror_rows),
     .check = check_mirror,
     .help = "A host that periodically takes a snapshot of a directory, and copies it to its own disk, as `dfs mirror` "
-            "does. The cluster needs `features`."};
+            "does."};
 
 enum dfs_status sim_sync_check(struct dfs_key_reader *reader, const struct dfs_json_node *object,
                                const struct sim_scenario *scenario)
 {
     const struct dfs_json_node *mirror = dfs_json_get(reader->doc, object, "mirror");
-    const struct dfs_json_node *node = mirror != NULL ? mirror : dfs_json_get(reader->doc, object, "trees");
+    const struct dfs_json_node *trees = dfs_json_get(reader->doc, object, "trees");
 
-    if (node != NULL && !scenario->cluster.features)
-        return dfs_key_refuse(reader, node, "requires snapshots; set \"features\" to true in \"cluster\"");
-    for (size_t i = 0; i < scenario->cluster.owns_count && node != NULL; i++) {
-        if (scenario->cluster.owns[i].protocol != 0)
-            return dfs_key_refuse(reader, node, "requires the current release; remove \"protocol\" from \"hosts\"");
-    }
+    if (trees != NULL && sim_protocol_check(reader, trees, scenario->trees.protocol) != DFS_OK)
+        return DFS_BAD_CONFIG;
     for (size_t i = 0; i < scenario->expects_count && mirror == NULL; i++) {
         if (scenario->expects[i].kind == SIM_EXPECT_MIRROR_LAG)
             return dfs_key_refuse(

@@ -102,8 +102,7 @@ static enum dfs_status user_read(struct dfs_key_reader *reader, const struct dfs
 #define HELP_HARD_LINK "Gives a file the additional name `to_path`."
 #define HELP_EXCHANGE "Atomically exchanges a file or directory with the one at `to_path`."
 #define HELP_XATTR "Sets, removes or lists extended attributes of a file or directory, at random."
-#define HELP_COPY \
-    "Copies a file to `to_path`, as `dfs cp` does. With `features`, the copy shares the blocks of the file."
+#define HELP_COPY "Copies a file to `to_path`, as `dfs cp` does. The copy shares the blocks of the file."
 #define HELP_SNAPSHOT \
     "Takes the snapshot with this path, DIRECTORY/.snapshots/NAME. Later steps can read and copy the files below it."
 #define HELP_DELETE_SNAPSHOT "Deletes the snapshot with this path, DIRECTORY/.snapshots/NAME."
@@ -295,7 +294,7 @@ static const struct dfs_conf_key rows[] = {
      .type = DFS_KEY_FLAG,
      .offset = AT(sparse),
      .default_text = "false",
-     .help = "For a put: the file has holes, which needs `features`. For a get: holes are skipped, or with `stream`, "
+     .help = "For a put: the file has holes. For a get: holes are skipped, or with `stream`, "
              "delivered in order."},
     {.name = "in_folder",
      .type = DFS_KEY_FLAG,

@@ -3,6 +3,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/wire/message.h"
+#include "sim/scenario/new_defaults.h"
 #include "sim/scenario/scenario_internal.h"
 
 #include <stdio.h>
@@ -412,6 +413,10 @@ static json_t *cluster_json(const struct sim_scenario *scenario, const struct si
 
     for (size_t i = 0; i < sizeof always / sizeof always[0]; i++)
         put_named(object, table, always[i], &scenario->cluster);
+    for (size_t i = 0; i < SIM_NEW_DEFAULTS_COUNT; i++) {
+        if ((scenario->cluster.named & sim_new_default_bit(i)) != 0)
+            put_named(config, &dfs_settings_table, sim_new_default_row(i)->name, &scenario->cluster.settings);
+    }
     (void)json_object_del(config, "replication"); /* the cluster's word says it */
     put(object, "config", config);
     put_rows(object, table, &scenario->cluster, &defaults->cluster);
@@ -435,7 +440,7 @@ json_t *sim_scenario_json(const struct sim_scenario *scenario)
     json_t *expects = json_array();
 
     sim_scenario_init(&defaults);
-    sim_recommended_defaults(&scenario->cluster, &defaults.cluster);
+    sim_mount_defaults(&scenario->cluster.settings, &defaults.cluster.mount);
     put(object, "dfs_scenario", json_integer(SIM_SCENARIO_VERSION));
     put(object, "name", json_string(scenario->name));
     if (scenario->description[0] != '\0')

@@ -121,9 +121,8 @@ static const struct dfs_layout files_entry = LAYOUT(STRING(name), NUM(cookie), P
 #define TYPE struct dfs_files_result
 const struct dfs_layout script_files_result =
     LAYOUT(NUM(status), STRING(words), PART(attributes, files_attributes), NUM(handle), NUM(keeps_data), NUM(is_direct),
-           NUM(is_presumed), NUM(has_no_handle), NUM(is_posix), NUM(has_acls), PART(lock, dfs_layout_range), NUM(pid),
-           STRING(text), NUM(count), LIST(entries, files_entry), NUM(capacity_bytes), NUM(usable_bytes), NUM(files),
-           TEXT(xattrs));
+           NUM(is_presumed), NUM(has_no_handle), NUM(is_posix), PART(lock, dfs_layout_range), NUM(pid), STRING(text),
+           NUM(count), LIST(entries, files_entry), NUM(capacity_bytes), NUM(usable_bytes), NUM(files), TEXT(xattrs));
 #undef TYPE
 #define TYPE struct dfs_client_login
 static const struct dfs_layout client_login = LAYOUT(STRING(user), STRING(password));
@@ -171,8 +170,8 @@ const struct dfs_layout script_auth_result = LAYOUT(NUM(status), STRING(words), 
 #define TYPE struct dfs_client_config
 static const struct dfs_layout client_config =
     LAYOUT(ADDR(auth), ADDR(meta), NUM(parallel), NUM(frame_bytes), NUM(pool_bytes), NUM(request_timeout_ns),
-           NUM(hedge_after_ns), NUM(give_up_after_ns), NUM(is_long_lived), NUM(unsealed), NUM(least_version),
-           NUM(protocol_cap), NUM(bounds.nodes), NUM(bounds.excluded), NUM(bounds.waste));
+           NUM(hedge_after_ns), NUM(give_up_after_ns), NUM(is_long_lived), NUM(unsealed), NUM(protocol_cap),
+           NUM(bounds.nodes), NUM(bounds.excluded), NUM(bounds.waste));
 #undef TYPE
 #define TYPE struct dfs_files_config
 /* The client comes last, because it has a bounds.nodes too. */

@@ -318,8 +318,6 @@ static bool plain_part(struct sim_scenario *scenario, size_t number)
     if (number > 0 && (number - 1) % 3 > 0)
         return one_value(&part.table->rows[(number - 1) / 3], base, (number - 1) % 3 == 2);
     sim_scenario_init(&plain);
-    if (scenario->cluster.recommended)
-        sim_scenario_recommend(&plain);
     for (size_t i = 0; i < part.table->count; i++) {
         if (number == 0 || i == (number - 1) / 3)
             changed = default_key(&part.table->rows[i], base, (const char *)&plain + part.offset) || changed;

@@ -15,6 +15,7 @@
 #include "sim/swarm/swarm_packs.h"
 #include "sim/swarm/swarm_stream.h"
 #include "sim/swarm/swarm_erasure.h"
+#include "sim/swarm/swarm_upgrade.h"
 #include "core/wire/message.h"
 
 #include <stdio.h>
@@ -68,13 +69,15 @@
 #define REBOOTS_PERCENT 80
 #define AIMED_PERCENT 50
 
-/* Some incidents then need another `ack` or a single metadata server, which leaves half of the seeds, and half of
- * those. */
-#define RECOMMENDED_PERCENT 69
-#define FAILOVER_PERCENT 62
+/* Some incidents then need another `ack`, and some seeds are upgrades. That leaves over half with the default. */
+#define DEFAULT_PERCENT 78
 
-/* Of the other seeds. */
-#define SEVERAL_METADATA_PERCENT 40
+/* Of the other seeds, for each choice. */
+#define CHOICE_PERCENT 60
+
+/* The other seeds have three. Some incidents then need a single metadata server. */
+#define ONE_METADATA_PERCENT 26
+#define TWO_METADATA_PERCENT 12
 
 /* Of the broad seeds. The operator's final writes are expensive, and aimed seeds have them too. */
 #define FINAL_WRITES_PERCENT 15
@@ -181,6 +184,26 @@ static void cluster(struct swarm *swarm)
     swarm->recovery_ns = 3 * swarm->interval_ns + settings->repair_grace_ns + S(3);
     swarm->data = (uint32_t)words->data;
     swarm->replication = swarm->width = (uint32_t)words->replication;
+}
+
+/* The alternatives to the defaults that an administrator can choose. */
+static void choices(const struct swarm *swarm)
+{
+    enum { PRIVATE = 2, SOFT, ACK, ACK_WORD, KEEP, BLOCK_FILES };
+    struct sim_cluster_words *words = &swarm->scenario->cluster;
+
+    words->settings.ack = DFS_SETTING_ACK_AVAILABLE;
+    if (swarm->is_default)
+        return;
+    if (chance(swarm, DRAW_CHOICES, PRIVATE, CHOICE_PERCENT)) {
+        words->settings.mount_mode = DFS_MOUNT_PRIVATE;
+        words->mount.posix = 0;
+    }
+    if (chance(swarm, DRAW_CHOICES, ACK, CHOICE_PERCENT))
+        words->settings.ack = (int)between(swarm, DRAW_CHOICES, ACK_WORD, DFS_SETTING_ACK_ALL, DFS_SETTING_ACK_QUORUM);
+    words->mount.hard = !chance(swarm, DRAW_CHOICES, SOFT, CHOICE_PERCENT);
+    words->settings.trash_when_full = !chance(swarm, DRAW_CHOICES, KEEP, CHOICE_PERCENT);
+    words->block_files = chance(swarm, DRAW_CHOICES, BLOCK_FILES, CHOICE_PERCENT);
 }
 
 /* An upload that is acknowledged by a quorum may have no other replicas yet. */
@@ -368,9 +391,8 @@ static void broad(struct swarm *swarm)
     if (admin->lifecycle == 0)
         admin->lifecycle_acls = 0;
     workload(swarm);
-    const bool has_shards = sim_swarm_erasure(swarm);
-
-    if ((!has_shards && sim_swarm_disputes(swarm)) || sim_swarm_power_cuts(swarm)) {
+    sim_swarm_erasure(swarm);
+    if ((!swarm->has_shards && sim_swarm_disputes(swarm)) || sim_swarm_power_cuts(swarm)) {
         unlike_hosts(swarm);
         return;
     }
@@ -387,8 +409,7 @@ static void broad(struct swarm *swarm)
     keep_mounts_moving(swarm);
     unlike_hosts(swarm);
     sim_swarm_auth(swarm);
-    sim_swarm_releases(swarm);
-    if (!has_shards)
+    if (!swarm->has_shards)
         sim_swarm_features(swarm);
     sim_swarm_control(swarm);
     sim_swarm_s3(swarm);
@@ -417,22 +438,23 @@ void sim_swarm_name(uint64_t seed, struct sim_scenario *scenario)
                    "Randomly generated scenario (swarm) for seed %llu.", (unsigned long long)seed);
 }
 
-static uint32_t metadata_servers(const struct swarm *swarm, bool is_recommended)
+static uint32_t metadata_servers(const struct swarm *swarm)
 {
-    if (is_recommended)
-        return chance(swarm, DRAW_RECOMMENDED, 1, FAILOVER_PERCENT) ? 3 : 1;
-    return chance(swarm, DRAW_METADATA, 0, SEVERAL_METADATA_PERCENT) ? (uint32_t)between(swarm, DRAW_METADATA, 1, 2, 3)
-                                                                     : 1;
+    const int64_t percent = between(swarm, DRAW_CHOICES, 1, 0, 99);
+
+    if (percent < ONE_METADATA_PERCENT)
+        return 1;
+    return percent < ONE_METADATA_PERCENT + TWO_METADATA_PERCENT ? 2 : 3;
 }
 
 void sim_swarm_words(uint64_t seed, uint32_t metadata, struct sim_scenario *scenario)
 {
     struct swarm swarm = {.scenario = scenario, .key = sim_mix(seed, UINT64_C(0x7377617266))};
     const bool is_aimed = chance(&swarm, DRAW_TOPIC, 0, AIMED_PERCENT);
-    const bool is_recommended = chance(&swarm, DRAW_RECOMMENDED, 0, RECOMMENDED_PERCENT);
 
+    swarm.is_default = chance(&swarm, DRAW_CHOICES, 0, DEFAULT_PERCENT);
     swarm.metadata_given = metadata;
-    swarm.metadata = metadata > 0 ? metadata : metadata_servers(&swarm, is_recommended);
+    swarm.metadata = metadata > 0 ? metadata : metadata_servers(&swarm);
     swarm.beyond = !is_aimed && chance(&swarm, DRAW_BEYOND, 0, BEYOND_PERCENT);
     sim_scenario_init(scenario);
     sim_swarm_name(seed, scenario);
@@ -441,14 +463,12 @@ void sim_swarm_words(uint64_t seed, uint32_t metadata, struct sim_scenario *scen
     scenario->settle_restarts = true;
     sim_swarm_rows(&swarm, &sim_scenario_table, 0, scenario);
     cluster(&swarm);
-    if (is_recommended)
-        sim_scenario_recommend(scenario);
+    choices(&swarm);
     (is_aimed ? sim_swarm_aimed : broad)(&swarm);
     sim_swarm_handovers(&swarm);
     sim_swarm_packs(&swarm);
     sim_swarm_stream(&swarm);
-    if ((sim_scenario_features(scenario) & DFS_FEATURE_FORMAT_8) == 0)
-        scenario->s3.vault_requests = 0;
+    sim_swarm_upgrade(&swarm);
     allow_for_queues(scenario);
     allow_for_operator(scenario);
     if (chance(&swarm, DRAW_TOPIC, 2, REBOOTS_PERCENT))

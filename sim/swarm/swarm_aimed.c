@@ -108,7 +108,6 @@ static void full_trash(struct storm *storm)
     struct sim_work *mix = add_mix(storm, 40, OP(PUT) | OP(REMOVE), OP(GET) | OP(APPEND) | OP(COPY) | OP(RESTORE));
     struct sim_quota *quota = add_quota(storm);
 
-    cluster->features = true;
     cluster->settings.trash_when_full = 1;
     cluster->settings.trash_keep_ns = S(30);
     mix->weights[SIM_OP_PUT] = 10;
@@ -176,7 +175,6 @@ static void metadata_store(struct storm *storm)
 static void snapshots(struct storm *storm)
 {
     names(storm);
-    scenario_of(storm)->cluster.features = true;
     int64_t *weights = scenario_of(storm)->works[0].weights;
 
     weights[SIM_OP_COPY] = roll(storm, 0, 8);
@@ -206,7 +204,6 @@ static void trees(struct storm *storm)
 {
     (void)add_mix(storm, 1, OP(PUT), OP(GET));
     scenario_of(storm)->duration_ns = S(10);
-    scenario_of(storm)->cluster.features = true;
     scenario_of(storm)->trees.runs = roll(storm, 12, 28);
     if (one_in(storm, 4))
         rotate_secrets(storm);
@@ -244,9 +241,7 @@ static void programs(struct storm *storm)
 
     mix->paths = magnitude(storm, 3);
     cluster->mounts = roll(storm, 1, cluster->clients);
-    cluster->settings.trash_when_full |= one_in(storm, 2);
     cluster->libdfs = one_in(storm, 2);
-    cluster->mount.hard |= one_in(storm, 3);
     cluster->mount.write_behind = one_in(storm, 2);
     cluster->mount.timed_commit = one_in(storm, 5);
     if (one_in(storm, 3))
@@ -273,7 +268,6 @@ static void stretch_transfers(struct storm *storm)
 static void gateways(struct storm *storm)
 {
     (void)add_mix(storm, 1, OP(PUT), 0);
-    scenario_of(storm)->cluster.features = true;
     scenario_of(storm)->s3.requests = roll(storm, 40, 100);
     scenario_of(storm)->s3.site_requests = one_in(storm, 2) ? roll(storm, 60, 160) : 0;
     scenario_of(storm)->s3.size = (struct dfs_spread){.low = 0, .high = 2000 * magnitude(storm, 4)};
@@ -308,7 +302,6 @@ static struct sim_operator_words *final_steps(struct storm *storm)
     struct sim_scenario *scenario = scenario_of(storm);
 
     scenario->duration_ns = S(1);
-    scenario->cluster.features = true;
     scenario->admin.lost_replies_ppb = one_in(storm, 2) ? DFS_SHARE_ONE / 100 * roll(storm, 1, 10) : 0;
     (void)add_mix(storm, 8, OP(PUT), OP(REMOVE));
     (void)sim_swarm_step(storm->swarm, SIM_OP_PUT, 0, "first");

@@ -13,7 +13,6 @@ static void add_writers(struct swarm *swarm)
     struct sim_cluster_words *cluster = &swarm->scenario->cluster;
     struct sim_work *mix = sim_scenario_work(swarm->scenario);
 
-    cluster->features = true;
     cluster->clients = cluster->mounts = between(swarm, DRAW_BACKUPS, 1, 1, 3);
     cluster->libdfs = 0;
     cluster->settings.block_min_bytes = 2000;

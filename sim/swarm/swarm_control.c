@@ -11,7 +11,7 @@
 #define HAND_OVER_PERCENT 30
 #define UNFIT_DISK_PERCENT 12
 #define REPLICATION_PERCENT 15
-#define QUOTA_PERCENT 20 /* of the clusters that have features */
+#define QUOTA_PERCENT 20
 #define ISOLATION_PERCENT 15
 #define ONE_ADDRESS_PERCENT 40
 #define SLOW_INVENTORY_PERCENT 25
@@ -65,10 +65,6 @@ static bool may_change(const struct sim_scenario *scenario)
         const struct sim_fault *fault = &scenario->faults[i];
 
         if (fault->undetectable)
-            return false;
-    }
-    for (size_t i = 0; i < scenario->cluster.owns_count; i++) {
-        if (scenario->cluster.owns[i].protocol == DFS_PROTOCOL_1)
             return false;
     }
     for (size_t i = 0; i < scenario->expects_count; i++) {
@@ -180,7 +176,7 @@ void sim_swarm_control(const struct swarm *swarm)
         slow_inventories(&dice);
     if (hits(&dice, REPLICATION_PERCENT) && swarm->scenario->cluster.data > swarm->scenario->cluster.replication)
         change_replication(&dice);
-    if (hits(&dice, QUOTA_PERCENT) && swarm->scenario->cluster.features)
+    if (hits(&dice, QUOTA_PERCENT))
         set_quota(&dice);
 }
 
@@ -314,10 +310,8 @@ void sim_swarm_control_metadata(const struct swarm *swarm)
 
     if (hits(&auth_dice, swarm->scenario->admin.accounts_ns > 0 ? ACCOUNTS_HANDOVER_PERCENT : AUTH_HANDOVER_PERCENT))
         hand_auth_over(&auth_dice);
-    /* Old releases learn no addresses, and neither does a client whose first contact is too late. */
+    /* A client whose first contact is too late learns no addresses. */
     cluster->one_address = hits(&dice, ONE_ADDRESS_PERCENT) && keeps_first && cluster->auth == 1;
-    for (size_t i = 0; i < cluster->owns_count; i++)
-        cluster->one_address &= cluster->owns[i].protocol == 0;
     if (hits(&dice, UNFIT_DISK_PERCENT))
         harm_disks(&dice);
 }

@@ -110,7 +110,7 @@ bool sim_swarm_can_rebuild(const struct swarm *swarm)
     const bool is_full = !chance(swarm, DRAW_ERASURE, LARGE, LARGE_BLOCKS_PERCENT) &&
                          chance(swarm, DRAW_ERASURE, FULL, FULL_DISKS_PERCENT);
 
-    return !swarm->scenario->cluster.erasure || (swarm->data - swarm->gone >= DFS_SHARDS && !is_full);
+    return !swarm->has_shards || (swarm->data - swarm->gone >= DFS_SHARDS && !is_full);
 }
 
 void sim_swarm_fast_disks(struct swarm *swarm)
@@ -118,7 +118,7 @@ void sim_swarm_fast_disks(struct swarm *swarm)
     struct sim_cluster_words *cluster = &swarm->scenario->cluster;
     const int64_t count = between(swarm, DRAW_ERASURE, FAST_COUNT, 1, 3);
 
-    if (!cluster->erasure || cluster->data < DFS_SHARDS || !chance(swarm, DRAW_ERASURE, FAST, FAST_DISKS_PERCENT))
+    if (!swarm->has_shards || cluster->data < DFS_SHARDS || !chance(swarm, DRAW_ERASURE, FAST, FAST_DISKS_PERCENT))
         return;
     cluster->owns = dfs_realloc_array(cluster->owns, cluster->owns_count + 1, sizeof *cluster->owns);
     struct sim_own *own = &cluster->owns[cluster->owns_count++];
@@ -129,15 +129,15 @@ void sim_swarm_fast_disks(struct swarm *swarm)
     label(swarm, MS(between(swarm, DRAW_ERASURE, FAST_AT, 1000, 15000)), DFS_LABEL_FAST);
 }
 
-bool sim_swarm_erasure(struct swarm *swarm)
+void sim_swarm_erasure(struct swarm *swarm)
 {
     struct sim_scenario *scenario = swarm->scenario;
     struct sim_cluster_words *cluster = &scenario->cluster;
 
     if (!chance(swarm, DRAW_ERASURE, WANTED, ERASURE_PERCENT))
-        return false;
+        return;
     shape_cluster(swarm);
-    cluster->features = cluster->erasure = true;
+    swarm->has_shards = true;
     cluster->bounds.meta_coded_bytes = between(swarm, DRAW_ERASURE, SMALL, 1, 3000);
     cluster->settings.erasure_after_ns = S(between(swarm, DRAW_ERASURE, AFTER, 0, 2));
     /* The models of these steps predict replicas. */
@@ -152,11 +152,10 @@ bool sim_swarm_erasure(struct swarm *swarm)
         raise_to(&cluster->bounds.data_peers_out, CONNECTIONS_LEAST);
     label(swarm, MS(between(swarm, DRAW_ERASURE, LABEL_AT, 500, 4000)), DFS_LABEL_CODED);
     if (!chance(swarm, DRAW_ERASURE, CHANGE, CHANGE_PERCENT))
-        return true;
+        return;
     const int64_t change_ns = MS(between(swarm, DRAW_ERASURE, CHANGE_AT, 4100, 17000));
 
     label(swarm, change_ns, chance(swarm, DRAW_ERASURE, CHANGE_TO, 70) ? DFS_LABEL_REPLICATED : DFS_LABEL_NONE);
     if (chance(swarm, DRAW_ERASURE, AGAIN, 50))
         label(swarm, change_ns + MS(between(swarm, DRAW_ERASURE, AGAIN_AT, 1, 2000)), DFS_LABEL_CODED);
-    return true;
 }

@@ -4,9 +4,8 @@
 
 #include "sim/swarm/swarm_internal.h"
 
-/* Call it after the workload is drawn, and before the faults: it enlarges the cluster. false: this seed has no
- * shards. */
-bool sim_swarm_erasure(struct swarm *swarm);
+/* Call it after the workload is drawn, and before the faults: it enlarges the cluster. */
+void sim_swarm_erasure(struct swarm *swarm);
 
 /* Gives some of those seeds fast disks, and moves their data there. Call it after the hosts' own keys are drawn. */
 void sim_swarm_fast_disks(struct swarm *swarm);

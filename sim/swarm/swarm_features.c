@@ -2,30 +2,13 @@
 
 #include <string.h>
 
-#define NEW_CLUSTER_PERCENT 70
-#define ENABLED_LATER_PERCENT 60 /* of the others */
-#define SNAPSHOTS_PERCENT 25     /* of the seeds with features */
-#define TREES_PERCENT 15         /* of the seeds that begin with them */
-#define ACLS_PERCENT 15          /* likewise, unless they are recommended */
+#define SNAPSHOTS_PERCENT 25
+#define TREES_PERCENT 15
 #define SPARSE_PERCENT 35
 #define LINKS_PERCENT 70 /* of the seeds with directories or mounts */
 
 /* With `all_calls`, one write can have 64 KiB, and must fit into the cache. */
 #define STAGE_BYTES_MIN 70000
-
-/* When the metadata server has the current release. */
-static int64_t upgraded_ns(const struct sim_scenario *scenario)
-{
-    for (size_t i = 0; i < scenario->cluster.owns_count; i++) {
-        const struct sim_own *own = &scenario->cluster.owns[i];
-        struct sim_host_set hosts = {{0}};
-
-        sim_host_refs_expand(&own->hosts, sim_scenario_hosts(scenario), &hosts);
-        if (own->protocol != 0 && sim_host_set_has(&hosts, 1))
-            return own->upgraded_ns;
-    }
-    return 0;
-}
 
 /* Sparse files share their paths with those of the first mix. */
 static void add_sparse_mix(struct swarm *swarm)
@@ -51,17 +34,13 @@ void sim_swarm_trees(struct swarm *swarm)
 {
     struct sim_scenario *scenario = swarm->scenario;
 
-    for (size_t i = 0; i < scenario->cluster.owns_count; i++) {
-        if (scenario->cluster.owns[i].protocol != 0)
-            return;
-    }
     /* That incident is survivable only because it delays every commit, and faults cannot name the copier. */
     for (size_t i = 0; i < scenario->faults_count; i++) {
         if (scenario->faults[i].kind == SIM_FAULT_BIT_ROT &&
             scenario->faults[i].hosts.refs[0].kind == SIM_HOST_ALL_DATA)
             return;
     }
-    if (scenario->cluster.features && scenario->trees.runs == 0 && chance(swarm, DRAW_TREES, 0, TREES_PERCENT))
+    if (scenario->trees.runs == 0 && chance(swarm, DRAW_TREES, 0, TREES_PERCENT))
         scenario->trees.runs = between(swarm, DRAW_TREES, 1, 5, 12);
 }
 
@@ -83,13 +62,6 @@ void sim_swarm_features(struct swarm *swarm)
         cluster->bounds.meta_names_per_recall = 1;
     if (cluster->mounts > 0 && chance(swarm, DRAW_FEATURES, 61, 20))
         cluster->bounds.meta_exclusions = between(swarm, DRAW_FEATURES, 62, 1, 3);
-    cluster->features |= upgraded_ns(scenario) == 0 && chance(swarm, DRAW_FEATURES, 0, NEW_CLUSTER_PERCENT);
-    cluster->acls |= cluster->features && chance(swarm, DRAW_FEATURES, 63, ACLS_PERCENT);
-    if (!cluster->features && !chance(swarm, DRAW_FEATURES, 1, ENABLED_LATER_PERCENT))
-        return;
-    if (!cluster->features)
-        scenario->admin.features_ns = upgraded_ns(scenario) + MS(100) * between(swarm, DRAW_FEATURES, 2, 1, 80);
-
     sim_swarm_snapshots(swarm);
 
     /* Small files then have deep trees, and are compacted. */

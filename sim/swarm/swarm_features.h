@@ -4,13 +4,13 @@
 
 #include "sim/swarm/swarm_internal.h"
 
-/* The workload and the releases of the hosts must be known. */
+/* The workload must be known. */
 void sim_swarm_features(struct swarm *swarm);
 
-/* For a cluster that has or gets the features. */
+/* May have the operator take snapshots. */
 void sim_swarm_snapshots(struct swarm *swarm);
 
-/* May add tree commands. Call it when the features and releases are drawn. */
+/* May add tree commands. Call it when the faults are drawn. */
 void sim_swarm_trees(struct swarm *swarm);
 
 #endif

@@ -43,7 +43,6 @@ void sim_swarm_few_hosts(struct storm *storm)
     cluster->data = swarm->data = HOSTS * (uint32_t)cluster->servers_per_host;
     cluster->colocated = swarm->metadata > 1 && cluster->servers_per_host == 1;
     cluster->auth = cluster->colocated ? 2 : 1;
-    cluster->features = true;
     cluster->settings.ack = DFS_SETTING_ACK_AVAILABLE;
     for (uint32_t i = 0; i < HOSTS; i++)
         take_down(storm, (first + i) % HOSTS, i * TURN_NS + MS(roll(storm, 1000, 3000)));

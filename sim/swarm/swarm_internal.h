@@ -57,7 +57,7 @@ enum draw {
     DRAW_TREES,
     DRAW_HANDOVERS,
     DRAW_PACKS,
-    DRAW_RECOMMENDED,
+    DRAW_CHOICES,
     DRAW_STREAM,
     DRAW_ERASURE,
 };
@@ -94,7 +94,9 @@ struct swarm {
     uint32_t width;          /* the servers that a block needs for its replicas or shards */
     uint32_t metadata;       /* servers */
     uint32_t metadata_given; /* by the user; 0: the seed decides */
-    bool beyond;             /* more servers are lost than the copies allow */
+    bool is_default;         /* the cluster has none of the choices of swarm.c */
+    bool has_shards;
+    bool beyond; /* more servers are lost than the copies allow */
     /* the plan of the faults */
     struct window windows[WINDOWS_MAX];
     uint32_t windows_count;

@@ -196,7 +196,6 @@ void sim_swarm_mounts(struct swarm *swarm)
         cluster->settings.block_max_bytes = 8000;
         cluster->mount.stage_bytes = 1000 * between(swarm, DRAW_MOUNTS, 4, 40, 100);
     }
-    cluster->mount.hard |= chance(swarm, DRAW_MOUNTS, 31, 40);
     scenario->duration_ns = S(8);
     if (theme == LOST_SESSIONS)
         lose_sessions(swarm);

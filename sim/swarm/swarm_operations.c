@@ -1,11 +1,7 @@
 #include "sim/swarm/swarm_operations.h"
 
-#include "core/base/mem.h"
-#include "core/wire/capability.h"
-
 #define SECONDARY_PERCENT 50 /* of the seeds that change accounts */
 #define PROMOTE_PERCENT 40   /* of those */
-#define RELEASES_PERCENT 15
 
 static bool has_fault(const struct sim_scenario *scenario, enum sim_fault_kind kind)
 {
@@ -61,44 +57,5 @@ void sim_swarm_auth(struct swarm *swarm)
             (void)auth_fault(swarm, kinds[between(swarm, DRAW_ACCOUNTS, 10 * i + 2, 0, 3)],
                              (uint32_t)between(swarm, DRAW_ACCOUNTS, 10 * i + 3, 0, scenario->cluster.auth - 1), at_ns,
                              MS(100) * between(swarm, DRAW_ACCOUNTS, 10 * i + 4, 1, 30));
-    }
-}
-
-/* Version 1 has no directories, appends, purges or encryption. */
-static bool needs_protocol_5(const struct sim_scenario *scenario)
-{
-    for (size_t i = 0; i < scenario->works_count; i++) {
-        const struct sim_work *work = &scenario->works[i];
-
-        if (work->weights[SIM_OP_APPEND] > 0 || work->kind >= SIM_OP_PURGE)
-            return true;
-    }
-    return sim_scenario_has_folders(scenario) || has_fault(scenario, SIM_FAULT_REBALANCE) ||
-           has_fault(scenario, SIM_FAULT_START_ON) || has_fault(scenario, SIM_FAULT_REPLICATION) ||
-           scenario->cluster.settings.data_transport == DFS_SETTING_DATA_TRANSPORT_SEALED;
-}
-
-void sim_swarm_releases(struct swarm *swarm)
-{
-    struct sim_scenario *scenario = swarm->scenario;
-    struct sim_cluster_words *cluster = &scenario->cluster;
-
-    if (cluster->recommended || cluster->erasure || !chance(swarm, DRAW_RELEASES, 0, RELEASES_PERCENT))
-        return;
-    /* Mounts have sessions since version 6. */
-    const bool is_recent = sim_scenario_mounts(scenario) > 0 || chance(swarm, DRAW_RELEASES, 999, 30);
-    const int64_t protocol = is_recent ? between(swarm, DRAW_RELEASES, 998, DFS_PROTOCOL_6, DFS_PROTOCOL_7)
-                             : needs_protocol_5(scenario) || swarm->metadata > 1 ? DFS_PROTOCOL_5
-                                                                                 : DFS_PROTOCOL_1;
-
-    for (uint32_t host = 1; host < 2 + cluster->data + cluster->clients; host++) {
-        if (chance(swarm, DRAW_RELEASES, host, 50))
-            continue;
-        cluster->owns = dfs_realloc_array(cluster->owns, cluster->owns_count + 1, sizeof *cluster->owns);
-        struct sim_own *own = &cluster->owns[cluster->owns_count++];
-
-        *own = (struct sim_own){.protocol = protocol,
-                                .upgraded_ns = S(1) * between(swarm, DRAW_RELEASES, 1000 + host, 1, 10)};
-        sim_host_refs_add_number(&own->hosts, sim_scenario_hosts(scenario), host);
     }
 }

@@ -7,7 +7,4 @@
 /* A second auth server, its promotion, and faults of the auth servers while accounts change. */
 void sim_swarm_auth(struct swarm *swarm);
 
-/* Hosts with older protocol versions, which the seed's restarts upgrade. */
-void sim_swarm_releases(struct swarm *swarm);
-
 #endif

@@ -4,11 +4,10 @@
 
 #define POWER_CUTS_PERCENT 8
 #define ERASES_PERCENT 30
-#define PACKS_PERCENT 40
 #define LOG_BYTES_MIN 16384
 
 /* Numbers within DRAW_PACKS. Those of the cuts are multiples of CUT, plus an offset. */
-enum { WANTED, PACKS, LOG, CUTS, TRASH, RATE, ERASES, ERASE_CUT, ERASE_TORN, CUT = 10 };
+enum { WANTED, LOG, CUTS, TRASH, RATE, ERASES, ERASE_CUT, ERASE_TORN, CUT = 10 };
 
 /* With small blocks, most of these operations belong to a wrap or a rewrite. */
 static void add_cut(struct swarm *swarm, uint64_t number)
@@ -54,7 +53,7 @@ bool sim_swarm_power_cuts(struct swarm *swarm)
     if (swarm->beyond || !chance(swarm, DRAW_PACKS, WANTED, POWER_CUTS_PERCENT))
         return false;
     scenario->cluster.metadata = swarm->metadata;
-    scenario->cluster.features = scenario->cluster.packs = true;
+    scenario->cluster.block_files = false;
     scenario->cluster.settings.trash_keep_ns = S(between(swarm, DRAW_PACKS, TRASH, 1, 4));
     raise_to(&mix->weights[SIM_OP_PUT], 10);
     raise_to(&mix->weights[SIM_OP_REMOVE], 3);
@@ -72,8 +71,6 @@ void sim_swarm_packs(struct swarm *swarm)
 {
     struct sim_cluster_words *cluster = &swarm->scenario->cluster;
 
-    if (cluster->features || swarm->scenario->admin.features_ns > 0)
-        cluster->packs |= chance(swarm, DRAW_PACKS, PACKS, PACKS_PERCENT);
-    if (cluster->packs)
+    if (!cluster->block_files)
         cluster->bounds.data_log_bytes = LOG_BYTES_MIN << between(swarm, DRAW_PACKS, LOG, 0, 3);
 }

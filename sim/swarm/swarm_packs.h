@@ -8,7 +8,7 @@
  * its faults. */
 bool sim_swarm_power_cuts(struct swarm *swarm);
 
-/* Gives some other seeds with features packs too, and all of them tiny logs. Call it last. */
+/* Gives every seed with packs tiny logs. Call it last. */
 void sim_swarm_packs(struct swarm *swarm);
 
 #endif

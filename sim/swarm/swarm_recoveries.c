@@ -123,7 +123,7 @@ void sim_swarm_recovery(struct swarm *swarm)
 
     for (uint32_t i = 0; i < swarm->data; i++)
         sim_swarm_occupy(swarm, i, 0, INT64_MAX);
-    if (swarm->scenario->cluster.erasure && number(swarm, 20, 0, 1) == 0)
+    if (swarm->has_shards && number(swarm, 20, 0, 1) == 0)
         backup_restored(swarm); /* it may not know of the conversions */
     else
         kinds[number(swarm, 0, 0, sizeof kinds / sizeof kinds[0] - 1)](swarm);

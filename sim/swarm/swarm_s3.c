@@ -5,23 +5,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#define GATEWAYS_PERCENT 10 /* of the seeds that can have them, which are about half */
+#define GATEWAYS_PERCENT 8
 #define MOUNTS_PERCENT 70
 #define MIX_PERCENT 70
 #define FAULT_PERCENT 45
 #define CLOCK_PERCENT 20
 #define FAULTS_PER_GATEWAY 2
-
-static bool may_have_gateways(const struct sim_scenario *scenario)
-{
-    const struct sim_cluster_words *cluster = &scenario->cluster;
-
-    for (size_t i = 0; i < cluster->owns_count; i++) {
-        if (cluster->owns[i].protocol != 0)
-            return false;
-    }
-    return cluster->features;
-}
 
 /* Ordinary clients use the keys of the bucket `shared` as paths. */
 static void add_mix(struct swarm *swarm)
@@ -103,7 +92,7 @@ void sim_swarm_s3(struct swarm *swarm)
 {
     struct sim_scenario *scenario = swarm->scenario;
 
-    if (!may_have_gateways(scenario) || !chance(swarm, DRAW_S3, 0, GATEWAYS_PERCENT))
+    if (!chance(swarm, DRAW_S3, 0, GATEWAYS_PERCENT))
         return;
     sim_swarm_gateways(swarm);
     for (size_t i = 0; i < scenario->faults_count; i++) {

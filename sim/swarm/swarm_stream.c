@@ -2,11 +2,12 @@
 
 #include <stdio.h>
 
-#define STREAM_PERCENT 45   /* of the seeds that are not entirely recommended */
+#define PAIR_PERCENT 35     /* of the seeds with two metadata servers */
+#define LATER_PERCENT 50    /* of those */
 #define INCIDENT_PERCENT 50 /* of the seeds that can take one */
 
 /* Numbers within DRAW_STREAM. Those of an incident follow. */
-enum { WANTED, HAS_INCIDENT, WHICH, WHEN, BACKLOG, INCIDENT };
+enum { WANTED, HAS_INCIDENT, WHICH, WHEN, BACKLOG, LATER, LATER_AT, INCIDENT };
 
 struct incident {
     struct swarm *swarm;
@@ -111,7 +112,7 @@ static void disk_rolled_back(struct incident *incident)
 }
 
 /* Expectations rely on the times of the other faults, and a lost disk is survivable only without a second failure. */
-static bool takes_incident(const struct swarm *swarm, bool loses_disk)
+bool sim_swarm_takes_incident(const struct swarm *swarm, bool loses_disk)
 {
     const struct sim_scenario *scenario = swarm->scenario;
 
@@ -136,20 +137,20 @@ void sim_swarm_stream(struct swarm *swarm)
     struct sim_scenario *scenario = swarm->scenario;
     struct sim_cluster_words *cluster = &scenario->cluster;
 
-    if (cluster->metadata < 2 || (!cluster->features && scenario->admin.features_ns == 0))
+    cluster->stream_pair = cluster->metadata == 2 && chance(swarm, DRAW_STREAM, WANTED, PAIR_PERCENT);
+    if (cluster->metadata < 3 && !cluster->stream_pair)
         return;
-    cluster->stream = sim_scenario_is_recommended(scenario) || chance(swarm, DRAW_STREAM, WANTED, STREAM_PERCENT);
-    cluster->stream_pair = cluster->stream && cluster->metadata == 2;
-    if (cluster->stream && chance(swarm, DRAW_STREAM, BACKLOG, 50))
+    if (cluster->stream_pair && chance(swarm, DRAW_STREAM, LATER, LATER_PERCENT))
+        scenario->admin.features_ns = MS(between(swarm, DRAW_STREAM, LATER_AT, 1, scenario->duration_ns / MS(2)));
+    if (chance(swarm, DRAW_STREAM, BACKLOG, 50))
         cluster->bounds.meta_backlog_bytes = 1024;
-    if (!cluster->stream || !takes_incident(swarm, false) ||
-        !chance(swarm, DRAW_STREAM, HAS_INCIDENT, INCIDENT_PERCENT))
+    if (!sim_swarm_takes_incident(swarm, false) || !chance(swarm, DRAW_STREAM, HAS_INCIDENT, INCIDENT_PERCENT))
         return;
     struct incident incident = {swarm, MS(between(swarm, DRAW_STREAM, WHEN, 3000, scenario->duration_ns / MS(2))), 0};
 
     /* Repair waits for the journal, and meanwhile the seed's other faults could take a quorum. */
     cluster->settings.ack = DFS_SETTING_ACK_ALL;
-    if (takes_incident(swarm, true))
+    if (sim_swarm_takes_incident(swarm, true))
         disk_rolled_back(&incident);
     else
         incidents[between(swarm, DRAW_STREAM, WHICH, 0, COUNT_OF(incidents) - 1)](&incident);

@@ -47,9 +47,9 @@ void trees_violation(struct trees_attempt *attempt, const char *checker, const c
     va_start(arguments, format);
     (void)vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
-    sim_run_violation(attempt->store->run, checker, attempt->client->node.host, "%s%s%s: \"%s/%.100s\" %s",
-                      attempt->name, attempt->policy.mode == DFS_SYNC_DRY_RUN ? " (dry run)" : "",
-                      attempt->is_old ? " with protocol 7" : "", attempt->policy.trees[DFS_TARGET].path, path, text);
+    sim_run_violation(attempt->store->run, checker, attempt->client->node.host, "%s%s: \"%s/%.100s\" %s", attempt->name,
+                      attempt->policy.mode == DFS_SYNC_DRY_RUN ? " (dry run)" : "",
+                      attempt->policy.trees[DFS_TARGET].path, path, text);
 }
 
 bool trees_has_name(const void *name, const char *path)
@@ -255,10 +255,10 @@ bool trees_is_known_copy(const struct trees_attempt *attempt, const struct trees
     if (copy == NULL || copy->content == NULL || source->content == NULL || attempt->policy.overwrites)
         return false;
     if (trees_is_one_site(attempt))
-        return attempt->is_old ? source->content == copy->content : source->content->key == copy->content->key;
+        return source->content->key == copy->content->key;
     if (attempt->policy.by_time)
         return source->content->size == copy->content->size && !copy->content->is_lost &&
                source->attributes.modified_ns == copy->attributes.modified_ns;
-    return attempt->policy.staging != NULL && !attempt->is_old &&
+    return attempt->policy.staging != NULL &&
            (descends_from(copy->content, source->content) || descends_from(source->content, copy->content));
 }

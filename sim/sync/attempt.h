@@ -39,7 +39,6 @@ struct trees_attempt {
     bool is_cramped;       /* by a quota or a full disk */
     bool is_over_quota;    /* the result may not fit */
     bool shows_losses;     /* listings report lost files */
-    bool is_old;           /* protocol 7 */
     bool is_source_changing;
     bool is_interrupted;
     bool has_trouble; /* a fault has made a request fail, or has taken a snapshot or a block */

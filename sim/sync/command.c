@@ -189,7 +189,6 @@ static void conclude(struct sim_trees *self)
     const struct trees_attempt *last = &self->host.attempt;
     struct trees_story *story = &self->story;
     struct trees_attempt *command = &story->command;
-    const bool lacks_origins = last->is_old && last->policy.staging != NULL;
     const bool is_guarded = last->view.counts[DFS_SYNC_REFUSED] > 0 && !last->is_cramped;
 
     story->has_succeeded = last->view.is_over && last->view.status == DFS_OK;
@@ -199,10 +198,9 @@ static void conclude(struct sim_trees *self)
         return;
     command->resumes = last->is_interrupted && !last->has_trouble && !last->is_cramped;
     command->is_second = story->is_complete;
-    if (is_guarded || lacks_origins)
+    if (is_guarded)
         command->policy.guard = DFS_GUARD_NONE; /* --discard */
-    if (story->is_complete &&
-        (lacks_origins || command->policy.overwrites || command->policy.repairs || last->is_source_changing))
+    if (story->is_complete && (command->policy.overwrites || command->policy.repairs || last->is_source_changing))
         return;
     if (draw(self, 10) < (story->is_complete ? 3 : story->has_succeeded ? 5 : 8))
         TREES_THEN(self, attempt);

@@ -128,7 +128,7 @@ static void on_snapshot_gone(struct trees_host *host, const struct sim_change *c
         note_latency(host, &host->client.calls[i]);
     if (has_expired && host->engine != NULL && change->request.number == attempt->view.source_tick &&
         host->has_listed && !host->is_closing && host->held_until <= now_of(host) && !host->was_slow &&
-        !attempt->has_trouble && !attempt->is_old && !attempt->is_interrupted)
+        !attempt->has_trouble && !attempt->is_interrupted)
         trees_violation(attempt, "sync_steps", "", "lost its source, which expired during the run");
     if (!attempt->view.is_planned && change->request.number == attempt->policy.trees[DFS_TARGET_BASE].past.tick)
         attempt->has_lost_base = true;
@@ -647,7 +647,6 @@ void trees_host_start(struct trees_host *host, const struct trees_attempt *wante
     *attempt = *wanted;
     attempt->store = &host->store;
     attempt->client = &host->client;
-    attempt->is_old = host->client.node.protocol == DFS_PROTOCOL_7;
     policy->holder.bytes[0] = 1;
     name_trees(host);
     attempt->has_earlier_undo = has_earlier_undo(host);

@@ -35,11 +35,9 @@ static uint64_t needed_by_mirror(const struct trees_attempt *attempt, const stru
         return 0;
     if (previous != NULL && previous->number == file->is.number && trees_is_known_copy(attempt, previous, copy))
         return dfs_min(all, trees_content_beyond(content, previous->content) + limits->shared_bytes);
-    /* A local file that was read completely may have been lost, because it was not synced. With protocol 7, a
-     * finished file has no origin by which to recognize it. */
+    /* A local file that was read completely may have been lost, because it was not synced. */
     if (attempt->resumes && content->read_bytes > limits->part_bytes &&
-        (content->read_bytes < all ||
-         (content->read_bytes == all && !trees_is_local(attempt, DFS_TARGET) && !attempt->is_old)))
+        (content->read_bytes < all || (content->read_bytes == all && !trees_is_local(attempt, DFS_TARGET))))
         return all - content->read_bytes + limits->part_bytes;
     return all;
 }
@@ -55,7 +53,7 @@ static uint64_t needed_by(const struct trees_attempt *attempt, const struct tree
     if (attempt->policy.mode != DFS_SYNC_COPY || !trees_is_wanted(attempt, file->path))
         return 0;
     if (trees_is_one_site(attempt))
-        return attempt->policy.revives && !attempt->is_old ? 0 : file->is.content->size;
+        return attempt->policy.revives ? 0 : file->is.content->size;
     if (trees_is_known_copy(attempt, &file->is, old) && !attempt->policy.repairs)
         return 0;
     return attempt->policy.staging != NULL ? needed_by_mirror(attempt, file, all) : all;
@@ -68,7 +66,7 @@ static bool shares(const struct trees_attempt *attempt, const struct trees_inode
 
     if (policy->mode != DFS_SYNC_COPY || policy->repairs)
         return false;
-    if (policy->staging != NULL && !attempt->is_old && b->content != NULL && a->content->key == b->content->key &&
+    if (policy->staging != NULL && b->content != NULL && a->content->key == b->content->key &&
         a->content->size >= policy->limits.shared_bytes)
         return true;
     return a->number == b->number;

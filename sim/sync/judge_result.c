@@ -154,11 +154,10 @@ static void judge_unchanged(struct trees_attempt *attempt, const char *run)
 
 /* Reasons ---------------------------------------------------------------------------------------------------------- */
 
-/* A restore checks its plan, so a quota refuses it or has no effect. Protocol 7 also needs temporary names. */
+/* A restore checks its plan, so a quota refuses it or has no effect. */
 static bool lacks_space(const struct trees_attempt *attempt, enum dfs_status status)
 {
-    return attempt->is_cramped && (!attempt->policy.revives || attempt->is_old) &&
-           (status == DFS_NO_SPACE || status == DFS_QUOTA_EXCEEDED);
+    return attempt->is_cramped && !attempt->policy.revives && (status == DFS_NO_SPACE || status == DFS_QUOTA_EXCEEDED);
 }
 
 /* The slash at the end of a directory counts, because listings append it. */
@@ -191,9 +190,6 @@ static bool may_omit(const struct trees_attempt *attempt, const struct trees_rep
         return true;
     if (report->status == DFS_IS_A_FOLDER && holds_excluded(attempt, twin))
         return true;
-    /* Protocol 7 makes a directory by a rename, which gives a removed one of that name longer paths in the trash. */
-    if (attempt->is_old && report->status == DFS_TOO_LARGE && dfs_tree_is_directory(report->path))
-        return true;
     return lacks_space(attempt, report->status) || is_too_long(attempt, report->path) ||
            (!attempt->policy.removes && trees_image_find(&attempt->before, twin) != NULL);
 }
@@ -223,19 +219,6 @@ static void judge_reasons(struct trees_attempt *attempt)
                         dfs_status_name(view->status), view->words);
 }
 
-/* Protocol 7 recognizes a restored file only by shared blocks, and cannot share those with an old secret. */
-static bool has_unshared_file(const struct trees_attempt *attempt)
-{
-    TREES_EACH (file, &attempt->source) {
-        const struct trees_inode *copy = trees_image_find(&attempt->before, file->path);
-
-        if (attempt->policy.revives && file->is.content != NULL && copy != NULL && copy->content != NULL &&
-            trees_is_wanted(attempt, file->path) && copy->content->key != file->is.content->key)
-            return true;
-    }
-    return false;
-}
-
 void trees_judge_result(struct trees_attempt *attempt)
 {
     const struct dfs_sync_view *view = &attempt->view;
@@ -245,7 +228,7 @@ void trees_judge_result(struct trees_attempt *attempt)
 
     if (!copies || !view->has_changed || view->counts[DFS_SYNC_REFUSED] > 0)
         judge_unchanged(attempt, "a run that was refused, or claims to have changed nothing");
-    if (attempt->is_second && is_calm && !(attempt->is_old && has_unshared_file(attempt)))
+    if (attempt->is_second && is_calm)
         judge_unchanged(attempt, "a second run");
     judge_unwanted(attempt);
     if (is_calm)
@@ -254,8 +237,7 @@ void trees_judge_result(struct trees_attempt *attempt)
         judge_success(attempt);
     if (is_steady && trees_is_complete(attempt) && !attempt->policy.repairs)
         trees_judge_reports(attempt);
-    if (copies && attempt->policy.freezes && view->has_changed && view->source_tick == 0 && !attempt->is_old &&
-        !attempt->has_trouble)
+    if (copies && attempt->policy.freezes && view->has_changed && view->source_tick == 0 && !attempt->has_trouble)
         trees_violation(attempt, "sync_steps", "", "was copied from the live source, instead of a temporary snapshot");
     if (is_calm && !attempt->is_cramped && attempt->sent_bytes > attempt->needed_bytes)
         trees_violation(attempt, "sync_bytes", "", "cost %" PRIu64 " bytes, but needed at most %" PRIu64,

@@ -79,8 +79,8 @@ static void judge_written(struct trees_attempt *attempt, const struct trees_entr
         if (trees_is_local(attempt, DFS_TARGET))
             source->content->read_bytes = 0;
     }
-    /* Protocol 7 needs several requests, and a repair reaches all names of a file. */
-    if ((attempt->is_old && !trees_is_local(attempt, DFS_TARGET)) || attempt->policy.repairs)
+    /* A repair reaches all names of a file. */
+    if (attempt->policy.repairs)
         return;
     if (what != NULL && !is_old(attempt, entry) && !trees_is_unsteady(attempt, entry->path))
         trees_violation(attempt, CHECKER, entry->path, "is neither old nor new: it differs from the source in its %s",
@@ -98,8 +98,7 @@ static void judge_removed(struct trees_attempt *attempt, const struct trees_entr
     if (attempt->source.count == 1 && entry->is.kind != DFS_KIND_FOLDER &&
         has_not_asked(attempt, DFS_RISK_EMPTIES, entry->path))
         trees_violation(attempt, CHECKER, entry->path, "was removed without consent, although the source is empty");
-    if (entry->is.is_implied || (source != NULL && source->is_implied) || attempt->is_old ||
-        trees_is_unsteady(attempt, entry->path))
+    if (entry->is.is_implied || (source != NULL && source->is_implied) || trees_is_unsteady(attempt, entry->path))
         return;
     if (source != NULL && !attempt->is_cramped)
         trees_violation(attempt, CHECKER, entry->path, "was removed, although the source has it");
@@ -128,10 +127,6 @@ static bool is_conflict(const struct trees_attempt *attempt, const char *path)
         return false; /* only the base could show that the name was removed */
     if (attempt->policy.guard == DFS_GUARD_FILES &&
         (old == NULL || old->content == NULL || old->content->original != NULL))
-        return false;
-    /* Protocol 7 has no keys, so an edit shows only in the time. */
-    if (attempt->is_old && old != NULL && copied != NULL && old->content != copied->content &&
-        old->attributes.modified_ns == copied->attributes.modified_ns)
         return false;
     return (base != NULL || path[0] != '\0') && trees_deviation(attempt, path, old) != NULL &&
            trees_difference(old, copied) != NULL;

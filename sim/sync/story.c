@@ -196,7 +196,7 @@ static void repair(struct sim_trees *self, const struct dfs_sync_tree *copy, con
 
     if (copy->site != DFS_SITE_LOCAL)
         command.policy.staging = trees_text(&self->host.store, "%s/" TREES_STAGING, damaged->path);
-    if (self->words->protocol != DFS_PROTOCOL_7 && trees_look(self, damaged)->count > 0 && one_in(self, 5))
+    if (trees_look(self, damaged)->count > 0 && one_in(self, 5))
         trees_command(self, &command);
 }
 
@@ -276,7 +276,7 @@ static void mirror(struct sim_trees *self)
     command.snapshots[DFS_SOURCE_BASE] = base != NULL ? if_present(self, base->original) : NULL;
     for (size_t i = 0; i < TREES_COPIES_MAX; i++)
         command.copies[i] = if_present(self, story->copies[i + 1]);
-    if (!is_local && !(is_mixed && self->words->protocol == DFS_PROTOCOL_7))
+    if (!is_local)
         command.policy.guard = is_mixed ? DFS_GUARD_FILES : DFS_GUARD_ALL;
     command.has_foreign_work = story->has_foreign_work;
     TREES_THEN(self, publish, verify);
@@ -359,20 +359,15 @@ static void mirror_round(struct sim_trees *self)
 
 /* Stories ---------------------------------------------------------------------------------------------------------- */
 
-static void on_acls_enabled(struct sim_trees *self)
+static bool may_make_acls(const struct sim_scenario *scenario)
 {
-    self->editor.makes_acls = self->editor.status == DFS_OK;
-}
+    const struct sim_operator_words *admin = &scenario->admin;
+    const bool begins_without = (sim_scenario_features(scenario) & DFS_FEATURE_ACLS) == 0;
 
-/* The models of the operator's final steps begin with ACLs disabled. */
-static void enable_acls(struct sim_trees *self)
-{
-    const struct sim_operator_words *admin = &self->host.store.run->scenario->admin;
-
-    if (admin->commands + admin->lifecycle + admin->lifecycle_acls > 0)
-        return;
-    TREES_REQUEST(&self->editor.client, FEATURES, features, .enable = DFS_FEATURE_ACLS);
-    TREES_THEN(self, on_acls_enabled);
+    if (begins_without && sim_scenario_has_previous_metadata(scenario))
+        return false;
+    /* The models of the operator's final steps begin without ACLs. */
+    return admin->commands + admin->lifecycle + admin->lifecycle_acls == 0;
 }
 
 void trees_story_begin(struct sim_trees *self)
@@ -406,5 +401,5 @@ void trees_story_begin(struct sim_trees *self)
     self->editor.makes_twins = one_in(self, 5);
     for (uint64_t rounds = 2 + trees_draw(store, ROUNDS_MAX - 1); rounds > 0; rounds--)
         TREES_THEN(self, kinds[chosen].round);
-    TREES_THEN(self, enable_acls);
+    self->editor.makes_acls = may_make_acls(self->host.store.run->scenario);
 }

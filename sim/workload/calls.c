@@ -330,21 +330,13 @@ static void add_unlisted(struct process *process)
     }
 }
 
-static bool is_older(const struct sim_host *host)
-{
-    const struct sim_node *node = sim_host_user(host);
-
-    return node->protocol != 0 && node->protocol < DFS_SINCE_WRITE_TIMES;
-}
-
-static void note_hosts(const struct process *process)
+static void note_wall(const struct process *process)
 {
     const struct sim_run *run = process->calls->run;
     struct sim_posix_history *history = history_of(process);
 
     if (history->wall_ns == 0)
         history->wall_ns = sim_host_wall(host_of(process)) - sim_run_time(run);
-    history->has_older_hosts |= is_older(host_of(process)) || is_older(sim_cluster_meta_host(run->cluster));
 }
 
 static void begin_call(struct process *process)
@@ -357,7 +349,7 @@ static void begin_call(struct process *process)
     process->step_began = began;
     process->step_status = DFS_OK;
     process->listed = 0;
-    note_hosts(process);
+    note_wall(process);
     if (request->kind == SIM_POSIX_OPEN)
         process->opens[request->descriptor] = process->index;
     *call = (struct sim_posix_call){.request = *request, .host = process->host, .open = process->index, .began = began};
@@ -396,7 +388,7 @@ static void end_call(struct process *process, enum sim_posix_result result, enum
 
     call->ended = stamp(process);
     call->result = result;
-    note_hosts(process);
+    note_wall(process);
     if (call->request.kind >= SIM_POSIX_LINK && call->request.kind < SIM_POSIX_PUT)
         call->entry = process->call.found.entry;
     call->has_uploaded_early = client_of(process)->has_spilled || client_of(process)->has_streamed;

@@ -2,6 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "sim/scenario/new_defaults.h"
 #include "sim/world/gateway.h"
 #include "sim/world/mounts.h"
 #include "sim/world/others.h"
@@ -57,6 +58,15 @@ static void *auth_create(void *arg, const struct dfs_env *env)
     return dfs_auth_new(&node->config.auth, env);
 }
 
+static uint64_t new_defaults_except(uint64_t in_file)
+{
+    uint64_t all = 0;
+
+    for (size_t i = 0; i < SIM_NEW_DEFAULTS_COUNT; i++)
+        all |= sim_new_default_bit(i);
+    return all & ~in_file;
+}
+
 static void *meta_create(void *arg, const struct dfs_env *env)
 {
     struct sim_node *node = arg;
@@ -68,7 +78,13 @@ static void *meta_create(void *arg, const struct dfs_env *env)
     node->config.meta.observer = node->cluster->observer;
     dfs_setup_meta_ranges(&node->config.meta, true);
     *sim_host_map(node->host) = (struct dfs_cluster_map){0}; /* it has the journal instead */
-    return dfs_meta_new(&node->config.meta, env);
+    struct dfs_meta_config config = node->config.meta;
+
+    if (sim_node_is_previous(node))
+        sim_previous_defaults(&config);
+    else if (node->cluster->options.is_migrated)
+        node->cluster->stored_defaults |= new_defaults_except(config.in_file);
+    return dfs_meta_new(&config, env);
 }
 
 static void *data_create(void *arg, const struct dfs_env *env)
@@ -388,7 +404,7 @@ struct dfs_files_config sim_cluster_mount_config(const struct sim_cluster *clust
                                      .writes_behind = cluster->options.mount.writes_behind,
                                      .commits_all_by_time = cluster->options.mount.commits_all_by_time,
                                      .is_posix = cluster->options.mount.posix == SIM_MOUNTS_ALL,
-                                     .has_acls = (cluster->options.features & DFS_FEATURE_ACLS) != 0,
+                                     .has_acls = true,
                                      .is_mount = true};
 }
 
@@ -427,6 +443,39 @@ static struct dfs_others auth_others_of(const struct sim_cluster *cluster)
     return others;
 }
 
+void sim_cluster_setup(struct sim_node *node, const struct dfs_settings *settings)
+{
+    const struct sim_cluster_options *options = &node->cluster->options;
+
+    if (node->role == DFS_ROLE_META) {
+        dfs_setup_meta(settings, &node->config.meta);
+        sim_bounds_meta(&options->bounds, &node->config.meta.bounds);
+        if (options->has_block_files)
+            node->config.meta.packed_bytes_max = 0;
+    } else if (node->role == DFS_ROLE_DATA) {
+        dfs_setup_data(settings, &node->config.data);
+        sim_bounds_data(&options->bounds, &node->config.data.bounds);
+        if (options->has_block_files)
+            node->config.data.packed_bytes_max = 0;
+    } else {
+        dfs_setup_auth(settings, &node->config.auth);
+        sim_bounds_auth(&options->bounds, &node->config.auth.bounds);
+    }
+}
+
+/* As dfs-meta --recommended. */
+static void recommend(struct sim_cluster *cluster, struct dfs_meta_config *config)
+{
+    cluster->stored_defaults = new_defaults_except(config->in_file);
+    for (size_t i = 0; i < SIM_NEW_DEFAULTS_COUNT; i++) {
+        const int64_t value = dfs_key_get(sim_new_default_row(i), &cluster->options.settings);
+
+        if ((cluster->stored_defaults & sim_new_default_bit(i)) != 0)
+            config->initial_settings[sim_new_default(i)] =
+                (struct dfs_meta_initial){.is_set = true, .value = (uint64_t)value};
+    }
+}
+
 static void configure_metadata(struct sim_cluster *cluster, struct dfs_addr auth)
 {
     for (uint32_t i = 0; i < sim_cluster_metas(cluster); i++) {
@@ -440,9 +489,11 @@ static void configure_metadata(struct sim_cluster *cluster, struct dfs_addr auth
                                            .data_secrets = {{.number = 1, .key = cluster->data_secret}},
                                            .data_secrets_count = 1};
         memcpy(config->issuer, cluster->issuer, sizeof cluster->issuer);
-        dfs_setup_meta(&cluster->options.settings, config);
+        sim_cluster_setup(node, &cluster->options.settings);
         config->initial_features = cluster->options.features;
-        sim_bounds_meta(&cluster->options.bounds, &config->bounds);
+        config->in_file = cluster->options.in_file;
+        if (cluster->options.is_recommended)
+            recommend(cluster, config);
         config->node = node->id;
         if (cluster->log != NULL)
             config->addr = *sim_host_addr(node->host);
@@ -485,8 +536,7 @@ static void configure(struct sim_cluster *cluster)
     cluster->auth.config.auth =
         (struct dfs_auth_config){.cluster = cluster->id, .fresh_store = true, .presence_ns = 7 * DFS_SECONDS};
     memcpy(cluster->auth.config.auth.issuer, cluster->issuer, sizeof cluster->issuer);
-    dfs_setup_auth(settings, &cluster->auth.config.auth);
-    sim_bounds_auth(bounds, &cluster->auth.config.auth.bounds);
+    sim_cluster_setup(&cluster->auth, settings);
     cluster->auth.config.auth.authority.issue = certify;
     cluster->auth2.config.auth = cluster->auth.config.auth;
     cluster->auth2.config.auth.follows = true;
@@ -506,8 +556,7 @@ static void configure(struct sim_cluster *cluster)
         (void)snprintf(config->name, sizeof config->name, "%s", sim_host_name(node->host));
         (void)snprintf(config->zone, sizeof config->zone, "zone-%u", node->has.zone);
         config->is_fast = node->has.is_fast;
-        dfs_setup_data(settings, config);
-        sim_bounds_data(bounds, &config->bounds);
+        sim_cluster_setup(node, settings);
     }
     for (uint32_t i = 0; i < cluster->options.clients + cluster->options.gateways; i++) {
         struct sim_node *node = &cluster->clients[i];

@@ -18,6 +18,7 @@
 #include "core/files/files.h"
 #include "core/s3/s3.h"
 #include "core/setup/setup.h"
+#include "core/wire/previous.h"
 #include "net_sim/world.h"
 #include "sim/scenario/bounds.h"
 #include "sim/scenario/hosts.h"
@@ -74,9 +75,13 @@ struct sim_cluster_options {
     uint32_t data;
     uint32_t metadata; /* servers; 0 counts as 1 */
     bool has_auth2;
-    bool one_address;  /* clients and data servers know only the first servers */
-    bool is_colocated; /* metadata server N and auth server N have the IP address of data server N */
-    uint32_t features; /* DFS_FEATURE_... at its creation */
+    bool one_address;     /* clients and data servers know only the first servers */
+    bool is_colocated;    /* metadata server N and auth server N have the IP address of data server N */
+    uint32_t features;    /* DFS_FEATURE_... of its first journal */
+    bool is_migrated;     /* an earlier release has created it */
+    bool is_recommended;  /* it stores the settings of new_defaults.h when it is created, except those of `in_file` */
+    uint64_t in_file;     /* as in dfs_meta_config */
+    bool has_block_files; /* and no packs */
     uint32_t clients;
     uint32_t gateways; /* further clients, which run the machine of core/s3 */
     struct dfs_s3_limits s3_limits;
@@ -165,6 +170,7 @@ struct sim_cluster {
     void *script;
     struct sim_setting_value *values; /* settings.h */
     size_t values_count;
+    uint64_t stored_defaults; /* the settings whose defaults a leader may have stored, as in dfs_meta_config.in_file */
     /* The operator's commands that set the replication of all files. */
     struct {
         uint32_t least; /* that any has asked for; 0: there was none */
@@ -210,6 +216,14 @@ struct sim_node *sim_cluster_double(struct sim_cluster *cluster, const struct si
 
 /* Adds the next data secret to a metadata server's configuration and to its process. false: it has no room. */
 bool sim_cluster_add_secret(struct sim_node *node);
+
+/* Gives a server these settings, for its next start. */
+void sim_cluster_setup(struct sim_node *node, const struct dfs_settings *settings);
+
+static inline bool sim_node_is_previous(const struct sim_node *node)
+{
+    return node->protocol == DFS_PROTOCOL_PREVIOUS;
+}
 
 /* The configuration for an operator's client, which lists all servers. */
 struct dfs_client_config sim_cluster_operator_config(const struct sim_cluster *cluster);

@@ -62,7 +62,8 @@ void sim_image_put(struct sim_image *image, enum meta_record_number number, cons
     }
 }
 
-struct sim_image *sim_image_new(const struct dfs_id *cluster, uint64_t mark, uint64_t sequence)
+struct sim_image *sim_image_new(const struct dfs_id *cluster, uint64_t mark, uint64_t sequence,
+                                struct meta_r_format format)
 {
     struct sim_image *image = dfs_alloc_zero(sizeof *image);
 
@@ -76,8 +77,7 @@ struct sim_image *sim_image_new(const struct dfs_id *cluster, uint64_t mark, uin
                                               .batch = BATCH + 1,
                                               .segment = FIRST,
                                               .position = (uint64_t)FIRST << 40 | BATCH});
-    sim_image_put(image, META_RECORD_FORMAT,
-                  &(struct meta_r_format){.format = META_FORMAT, .least_reader = META_FORMAT_PREVIOUS});
+    sim_image_put(image, META_RECORD_FORMAT, &format);
     sim_image_put(image, META_RECORD_EPOCH,
                   &(struct meta_r_epoch){.mark = mark, .epoch = FIRST, .batch_end = META_EPOCH_RUNS});
     return image;

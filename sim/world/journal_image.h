@@ -11,7 +11,8 @@
 struct sim_image;
 
 /* Begins the checkpoint of an epoch with this mark, whose newest version is `sequence`. */
-struct sim_image *sim_image_new(const struct dfs_id *cluster, uint64_t mark, uint64_t sequence);
+struct sim_image *sim_image_new(const struct dfs_id *cluster, uint64_t mark, uint64_t sequence,
+                                struct meta_r_format format);
 
 void sim_image_put(struct sim_image *image, enum meta_record_number number, const void *record);
 

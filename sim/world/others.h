@@ -16,7 +16,7 @@ const struct dfs_addr *sim_others_stranger(struct sim_cluster *cluster);
 /* An address that no host has. */
 struct dfs_addr sim_others_nowhere(void);
 
-/* Sends what `dfs drain` or `dfs undrain` would, from the operator's machine. Repeats it until metadata has
+/* Sends what `dfs node drain` or `dfs node undrain` would, from the operator's machine. Repeats it until metadata has
  * answered. */
 void sim_others_drain(struct sim_cluster *cluster, uint32_t data, bool on);
 

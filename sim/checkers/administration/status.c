@@ -77,7 +77,7 @@ static const char *contradiction(const struct sim_run *run, const struct dfs_m_h
                            has(health, "SERVER_DISK") || has(health, "SERVER_UNREACHABLE") ||
                            has(health, "SERVER_READ_ERRORS") || has(health, "SERVER_HUNG") || has(health, "ONE_HOST") ||
                            nodes[DFS_NODE_MAINTENANCE].value > 0;
-    const bool lacks_shards = run->scenario->cluster.erasure && health->under > 0;
+    const bool lacks_shards = health->under > 0 && sim_scenario_may_code(run->scenario);
     const struct {
         bool holds;
         const char *otherwise;

@@ -12,6 +12,7 @@
  */
 #include "core/base/mem.h"
 #include "core/data/data.h"
+#include "core/meta/copies/safety.h"
 #include "core/meta/copies/removals.h"
 #include "core/meta/copies/repair.h"
 #include "core/meta/copies/replication.h"
@@ -161,6 +162,19 @@ static bool lacks_replicas(struct sim_run *run, const struct dfs_meta *meta)
 }
 
 /* Stale counters do not keep a run from ending; the checker `accounting` reports them. */
+/* A server in maintenance is told which blocks to remove when it comes back. */
+static uint64_t count_deferred(const struct dfs_meta *meta)
+{
+    uint64_t count = 0;
+
+    for (uint32_t i = 0; i < meta->nodes->count; i++) {
+        const struct meta_node *node = meta->nodes->by_index[i];
+
+        count += node->state == DFS_NODE_MAINTENANCE ? node->removals->count + node->removals->forgot : 0;
+    }
+    return count;
+}
+
 static bool at_rest(struct sim_run *run, void *arg, char *why, size_t room)
 {
     struct dfs_meta *meta = sim_cluster_meta(run->cluster);
@@ -181,7 +195,8 @@ static bool at_rest(struct sim_run *run, void *arg, char *why, size_t room)
                      (account.blocks_under != 0 && !lacks_replicas(run, meta));
     if (!quiet->is_busy)
         return true;
-    if (!was_busy) /* the work may have just begun, for example because a session has timed out */
+    /* The work may have just begun, for example because a session has timed out. Safe mode ends by itself. */
+    if (!was_busy || (account.removals_waiting > count_deferred(meta) && meta_deletions_are_held(meta)))
         quiet->moved_at = sim_world_now(run->world);
     (void)snprintf(why, room, "the metadata server has %llu block transfers and %llu deletions in progress",
                    (unsigned long long)account.copies_running, (unsigned long long)account.removals_waiting);
@@ -198,19 +213,6 @@ const struct sim_checker sim_checker_progress = {
               .at_rest = at_rest}};
 
 /* accounting ----------------------------------------------------------------------------------------------------------- */
-
-/* A server in maintenance is told which blocks to remove when it comes back. */
-static uint64_t count_deferred(const struct dfs_meta *meta)
-{
-    uint64_t count = 0;
-
-    for (uint32_t i = 0; i < meta->nodes->count; i++) {
-        const struct meta_node *node = meta->nodes->by_index[i];
-
-        count += node->state == DFS_NODE_MAINTENANCE ? node->removals->count + node->removals->forgot : 0;
-    }
-    return count;
-}
 
 struct accounting {
     uint64_t steps; /* of metadata servers */

@@ -2,7 +2,7 @@
  * retries: nothing times out, is retried, reconnects or logs a warning without a cause.
  *
  * Recovery hides bugs, because the operation succeeds in the end. Causes are faults, packet loss, slow messages or
- * disks, exhausted limits and old protocol versions. After the first one, nothing is checked. A message is known to
+ * disks, and exhausted limits. After the first one, nothing is checked. A message is known to
  * be slow only when it arrives, so the verdict waits for the end of the run.
  */
 #include "core/auth/auth_internal.h"
@@ -145,10 +145,8 @@ static void on_disk(struct sim_run *run, void *arg, const struct sim_disk_event 
 
 static void on_host(struct sim_run *run, void *arg, struct sim_host *host, enum sim_host_change change)
 {
-    const struct sim_node *node = sim_host_user(host);
-
-    (void)run;
-    if (change != SIM_HOST_STARTED || (node != NULL && node->protocol == DFS_PROTOCOL_1))
+    (void)run, (void)host;
+    if (change != SIM_HOST_STARTED)
         cause_now(arg);
 }
 

@@ -90,8 +90,8 @@ static const struct meta_version *leftover(struct sim_run *run)
     const struct meta_version *version;
     meta_version_no number = 1;
 
-    if (meta == NULL || !dfs_meta_is_ready(meta) ||
-        meta_no_changes_now(meta) != NULL || meta_journal_is_full(meta->journal))
+    if (meta == NULL || !dfs_meta_is_ready(meta) || meta_no_changes_now(meta) != NULL ||
+        meta_journal_is_full(meta->journal))
         return NULL;
     sim_nemesis_each(run->nemesis, note_restore, &was_restored);
     while ((version = meta_namespace_each(meta->ns, &number)) != NULL) {

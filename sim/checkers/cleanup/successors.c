@@ -76,16 +76,15 @@ static void note_other_fault(void *arg, const struct sim_begun_fault *begun)
         *(bool *)arg |= !sim_host_ref_is_client(fault->hosts.refs[i]);
 }
 
-/* A RENEW that arrives late makes a dead mount look alive, and an older server ends no session. */
+/* A RENEW that arrives late makes a dead mount look alive. */
 static bool must_reclaim(const struct sim_run *run)
 {
     const struct sim_network *network = &run->scenario->network;
-    const struct sim_node *leader = sim_host_user(sim_cluster_meta_host(run->cluster));
     bool has_other_fault = false;
 
     sim_nemesis_each(run->nemesis, note_other_fault, &has_other_fault);
-    return !has_other_fault && leader->protocol == 0 && network->latency.high <= (int64_t)PROMPT_NS &&
-           network->loss_ppb == 0 && network->bandwidth_bytes_per_s == 0;
+    return !has_other_fault && network->latency.high <= (int64_t)PROMPT_NS && network->loss_ppb == 0 &&
+           network->bandwidth_bytes_per_s == 0;
 }
 
 static void on_lock(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)

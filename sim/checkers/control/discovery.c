@@ -151,21 +151,15 @@ static const char *flaw_of(const struct sim_run *run, const struct dfs_cluster_m
     return has_transport(run->cluster, map) ? NULL : "has the wrong data_transport";
 }
 
-static bool has_maps(const struct sim_node *node)
-{
-    return node->protocol == 0 || node->protocol >= DFS_SINCE_DISCOVERY;
-}
-
 static bool are_maps_right(struct sim_run *run, char *why, size_t room)
 {
-    if (sim_cluster_meta(run->cluster) == NULL || sim_nemesis_touches_metadata(run->nemesis, 0) ||
-        !has_maps(sim_host_user(sim_cluster_meta_host(run->cluster))))
+    if (sim_cluster_meta(run->cluster) == NULL || sim_nemesis_touches_metadata(run->nemesis, 0))
         return true;
     for (uint32_t i = 0; i < run->cluster->options.data; i++) {
         const struct sim_node *node = &run->cluster->data[i];
         const char *flaw = flaw_of(run, sim_host_map(node->host));
 
-        if (flaw != NULL && has_maps(node) && sim_copies_active_since(run, i) != DFS_NEVER &&
+        if (flaw != NULL && sim_copies_active_since(run, i) != DFS_NEVER &&
             !sim_nemesis_touches(run->nemesis, 2 + i, 0)) {
             (void)snprintf(why, room, "the cluster map of d%u %s", i + 1, flaw);
             return false;

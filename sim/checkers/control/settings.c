@@ -1,10 +1,11 @@
 /*
  * cluster_settings: every leader runs with the last acknowledged value of each setting, or with one that was requested
- * since. Without one, its own configuration file applies. Uploads get a replication that was configured, and no data
- * secret that a metadata server lacks.
+ * since. Without one, its own configuration file applies, or a default that the cluster has stored.
+ * Uploads get a replication that was configured, and no data secret that a metadata server lacks.
  */
 #include "sim/checkers/checkers.h"
 #include "sim/nemesis/nemesis.h"
+#include "sim/scenario/new_defaults.h"
 #include "sim/world/settings.h"
 #include "sim/world/exemptions.h"
 
@@ -28,8 +29,14 @@ static struct dfs_meta_config *file_of(const struct sim_run *run, struct state *
 
 static void on_host(struct sim_run *run, void *arg, struct sim_host *host, enum sim_host_change change)
 {
-    if (change == SIM_HOST_STARTED && sim_cluster_is_meta(run->cluster, host))
-        *file_of(run, arg, host) = sim_cluster_node(run->cluster, host)->config.meta;
+    if (change != SIM_HOST_STARTED || !sim_cluster_is_meta(run->cluster, host))
+        return;
+    const struct sim_node *node = sim_cluster_node(run->cluster, host);
+    struct dfs_meta_config *file = file_of(run, arg, host);
+
+    *file = node->config.meta;
+    if (node->has.protocol == DFS_PROTOCOL_PREVIOUS)
+        sim_previous_defaults(file);
 }
 
 static void on_metadata(struct sim_run *run, void *arg, struct sim_host *host, enum sim_host_change change)
@@ -86,6 +93,27 @@ static bool is_possible(const struct sim_cluster *cluster, enum dfs_setting sett
     return !was_requested && found == of_file;
 }
 
+/* The checker `migration` judges when a default has to be stored. */
+static bool may_have_value(const struct sim_cluster *cluster, enum dfs_setting setting, uint64_t found,
+                           uint64_t of_file, dfs_time_ns since)
+{
+    const struct dfs_conf_key *row = &dfs_settings_table.rows[setting];
+
+    if (is_possible(cluster, setting, found, of_file, since))
+        return true;
+    for (size_t i = 0; i < SIM_NEW_DEFAULTS_COUNT; i++) {
+        if (row != sim_new_default_row(i) || (cluster->stored_defaults & sim_new_default_bit(i)) == 0)
+            continue;
+        struct dfs_settings defaults;
+
+        dfs_settings_init(&defaults);
+        const struct sim_setting_value stored = {.setting = setting, .value = dfs_key_get(row, &defaults)};
+
+        return is_possible(cluster, setting, found, effect_of(cluster, &stored), since);
+    }
+    return false;
+}
+
 static void after_step(struct sim_run *run, void *arg, struct sim_host *host, const struct dfs_event *event,
                        dfs_time_ns deadline)
 {
@@ -99,10 +127,10 @@ static void after_step(struct sim_run *run, void *arg, struct sim_host *host, co
         const uint64_t found = member_of(dfs_meta_config_of(sim_host_machine(host)), setting);
         const uint64_t of_file = member_of(file_of(run, state, host), setting);
 
-        if (is_possible(run->cluster, setting, found, of_file, DFS_NEVER) ||
+        if (may_have_value(run->cluster, setting, found, of_file, DFS_NEVER) ||
             SIM_EXEMPT(run, SETTINGS_JOURNAL_REPLACED,
                        sim_nemesis_was_outdated(run->nemesis, 0) &&
-                           is_possible(run->cluster, setting, found, of_file, 0)))
+                           may_have_value(run->cluster, setting, found, of_file, 0)))
             continue;
         sim_run_violation(run, "cluster_settings", host, "the leader does not use the configured value of %s",
                           dfs_settings_table.rows[setting].name);

@@ -278,11 +278,12 @@ static void search(struct state *state, const uint8_t *bytes, size_t count)
 static void on_disk_done(struct sim_run *run, void *arg, const struct sim_disk_event *event)
 {
     struct state *state = arg;
+    const bool may_stream_or_is_local = sim_cluster_metas(run->cluster) != 2 || run->scenario->cluster.stream_pair;
     /* With the stream, the checker in_sync judges which servers must have a batch. */
-    const char *prefix = run->cluster->log == NULL ? "journal-" : run->scenario->cluster.stream ? "batches-" : NULL;
+    const char *prefix = run->cluster->log == NULL ? "journal-" : "batches-";
     uint32_t server = 0;
 
-    if (prefix == NULL || event->done->status != DFS_OK || strncmp(event->name, prefix, strlen(prefix)) != 0)
+    if (!may_stream_or_is_local || event->done->status != DFS_OK || strncmp(event->name, prefix, strlen(prefix)) != 0)
         return;
     while (server < sim_cluster_metas(run->cluster) && sim_cluster_meta_node(run->cluster, server)->host != event->host)
         server++;

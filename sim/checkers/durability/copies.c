@@ -197,12 +197,9 @@ static void on_trimmed(struct sim_run *run, struct sim_host *host, const struct 
 
     for (uint32_t i = 0; i < block->holders_count; i++) {
         const uint32_t data = block->holders[i].data;
-        const uint16_t protocol = run->cluster->data[data].protocol;
         const bool has_forged = sim_forged_state(run, block, data) != SIM_FORGED_NOT;
         const bool has_intact = sim_copies_has(run, data, block);
 
-        if (protocol != 0 && protocol < DFS_SINCE_DIGESTS)
-            return;
         same += data != victim && (is_forged ? has_forged : has_intact);
         different += is_forged ? has_intact : has_forged;
     }

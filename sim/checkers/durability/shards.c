@@ -114,7 +114,7 @@ static void on_proof(struct sim_run *run, void *arg, const struct sim_seen *seen
 
 static void on_verify(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
 {
-    const struct dfs_m_verify *order = run->scenario->cluster.erasure ? sim_seen_body(run, seen) : NULL;
+    const struct dfs_m_verify *order = sim_seen_body(run, seen);
     struct sim_block *block =
         order != NULL ? sim_block_find(run->copies, &(struct dfs_block_id){order->block.file, order->block.index,
                                                                            order->block.generation})
@@ -224,7 +224,7 @@ static void end(struct sim_run *run, void *arg, bool settled)
     struct survey survey = {.run = run, .meta = sim_cluster_meta(run->cluster)};
 
     (void)arg;
-    if (!settled || !run->scenario->cluster.erasure || survey.meta == NULL || !dfs_meta_is_ready(survey.meta) ||
+    if (!settled || !sim_scenario_may_code(run->scenario) || survey.meta == NULL || !dfs_meta_is_ready(survey.meta) ||
         !survey.meta->nodes->warm || meta_scans_are_running(survey.meta))
         return;
     const uint32_t active = sim_copies_active(run, &survey.active);

@@ -81,13 +81,6 @@ static bool cannot_connect(const struct sim_node *from, const struct sim_node *t
     return sim_partition_blocks_connects(from->host, to->host) || sim_partition_blocks(to->host, from->host);
 }
 
-static bool can_probe(const struct sim_run *run, uint32_t data)
-{
-    const uint16_t protocol = run->cluster->data[data].protocol;
-
-    return is_member(run, data) && (protocol == 0 || protocol >= DFS_SINCE_PROBES);
-}
-
 static bool is_unreachable(const struct sim_run *run, uint32_t data)
 {
     const struct sim_node *nodes = run->cluster->data;
@@ -98,7 +91,7 @@ static bool is_unreachable(const struct sim_run *run, uint32_t data)
             continue;
         if (!cannot_connect(&nodes[i], &nodes[data]))
             return false;
-        probers += can_probe(run, i);
+        probers += is_member(run, i);
     }
     return probers > 0;
 }
@@ -112,7 +105,7 @@ static bool is_very_slow(const struct sim_run *run, uint32_t data)
     return sim_disk_read_ns(run->cluster->data[data].disk, 0) >= VERY_SLOW_NS && 2 * fast > run->cluster->options.data;
 }
 
-/* NULL: nothing that the status must report. Older data servers report only their free space. */
+/* NULL: nothing that the status must report. */
 static const char *failure_of(const struct sim_run *run, uint32_t data)
 {
     const struct sim_node *node = &run->cluster->data[data];
@@ -121,8 +114,6 @@ static const char *failure_of(const struct sim_run *run, uint32_t data)
         return "its peers cannot reach it";
     if (sim_disk_is_full(node->disk))
         return "its disk is full";
-    if (node->protocol != 0 && node->protocol < DFS_SINCE_PROBES)
-        return NULL;
     if (sim_disk_is_unreadable(node->disk))
         return "its disk is unreadable";
     return is_very_slow(run, data) ? "its disk is very slow" : NULL;
@@ -170,25 +161,9 @@ static bool is_confined_unnoticed(const struct sim_run *run, const struct dfs_m_
         if (!cannot_connect(&nodes[data], &nodes[i]))
             return false;
         unnamed += is_member(run, i) && !names(health, &nodes[i].id);
-        probers += can_probe(run, i);
+        probers += is_member(run, i);
     }
-    return unnamed > 0 && probers > 0 && can_probe(run, data);
-}
-
-/* Probes fail in the same way if the probers cannot connect to older servers, which may well reach each other. */
-static bool names_other_ends(const struct sim_run *run, const struct dfs_m_health_done *health, uint32_t data)
-{
-    const struct sim_node *nodes = run->cluster->data;
-    uint32_t others = 0;
-
-    for (uint32_t i = 0; i < run->cluster->options.data; i++) {
-        if (i == data || !sim_host_is_up(nodes[i].host))
-            continue;
-        if (can_probe(run, i) && !names(health, &nodes[i].id))
-            return false;
-        others += !can_probe(run, i);
-    }
-    return others > 0 && !can_probe(run, data) && is_unreachable(run, data);
+    return unnamed > 0 && probers > 0 && is_member(run, data);
 }
 
 static void check_server(struct sim_run *run, const struct state *state, const struct dfs_m_health_done *health,
@@ -200,8 +175,7 @@ static void check_server(struct sim_run *run, const struct state *state, const s
 
     if (failure == NULL && is_confined_unnoticed(run, health, data))
         failure = "it cannot connect to its peers";
-    if (failure != NULL && !names(health, &node->id) &&
-        !SIM_EXEMPT(run, HEALTH_OTHER_END, names_other_ends(run, health, data)))
+    if (failure != NULL && !names(health, &node->id))
         sim_run_violation(run, "health", leader, "the status does not name d%u after a minute, although %s", data + 1,
                           failure);
     if (sim_findings(health, "SERVER_UNREACHABLE", &node->id) > 0 && is_surely_reachable(run, data))
@@ -243,15 +217,13 @@ static void check_losses(struct sim_run *run, const struct dfs_m_health_done *he
     (void)sim_copies_active(run, &active);
     for (uint32_t i = 0; i < run->cluster->options.data; i++) {
         const struct sim_node *node = &run->cluster->data[i];
-        const bool is_old = node->protocol != 0 && node->protocol < DFS_SINCE_PROBES;
 
         if (is_unreachable(run, i))
             sim_host_set_add(&survey.unusable, i);
         else if (sim_host_set_has(&active, 2 + i) || sim_copies_is_maintained(run, i))
             sim_host_set_add(&survey.usable, 2 + i);
         if (SIM_EXEMPT(run, HEALTH_MEMBERSHIP,
-                       (sim_host_is_up(node->host) && (!is_member(run, i) || !sim_host_set_has(&active, 2 + i))) ||
-                           (is_old && sim_disk_is_unreadable(node->disk))))
+                       sim_host_is_up(node->host) && (!is_member(run, i) || !sim_host_set_has(&active, 2 + i))))
             return;
     }
     (void)sim_copies_each(run, survey_block, &survey);
@@ -261,7 +233,7 @@ static void check_losses(struct sim_run *run, const struct dfs_m_health_done *he
                           health->losses_survivable, survey.least);
 }
 
-/* NULL: there is no leader of this release. */
+/* NULL: there is no leader. */
 static struct dfs_meta_status *status_of(const struct sim_run *run)
 {
     const struct dfs_meta *meta = sim_cluster_meta(run->cluster);
@@ -269,8 +241,7 @@ static struct dfs_meta_status *status_of(const struct sim_run *run)
     if (meta == NULL || run->nemesis == NULL ||
         SIM_EXEMPT(run, HEALTH_METADATA_FAULT, sim_nemesis_touches_metadata(run->nemesis, NOTICE_NS)))
         return NULL;
-    const uint16_t cap = dfs_meta_config_of(meta)->protocol_cap;
-    struct dfs_meta_status *status = cap == 0 || cap >= DFS_SINCE_PROBES ? dfs_meta_status_new(meta, true) : NULL;
+    struct dfs_meta_status *status = dfs_meta_status_new(meta, true);
 
     if (status == NULL ||
         (status->is_leader && !SIM_EXEMPT(run, HEALTH_MANY_FINDINGS, status->health.checks_count >= FINDINGS_MAX)))

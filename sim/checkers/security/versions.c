@@ -64,7 +64,7 @@ static void on_joined(struct sim_run *run, void *arg, const struct sim_seen *see
 
     if (joined == NULL || seen->message->to == NULL || seen->message->injected)
         return;
-    const uint16_t version = is_old(seen) ? DFS_PROTOCOL_1 : joined->version;
+    const uint16_t version = joined->version;
 
     if (version == common_version(seen))
         return;
@@ -80,7 +80,7 @@ static void on_hello(struct sim_run *run, void *arg, const struct sim_seen *seen
 {
     (void)when;
     if (is_old(seen) && sim_host_peer(seen->message->from)->kind == DFS_PEER_CLIENT &&
-        sim_checker_role(run, seen->message->to) == DFS_ROLE_META && common_version(seen) > DFS_PROTOCOL_1)
+        sim_checker_role(run, seen->message->to) == DFS_ROLE_META)
         remember(arg, seen->message->conn);
 }
 

@@ -63,7 +63,7 @@ static unsigned differs(const struct writer *writer, const char *faults, const c
 
 #define STEP(at, words) "{'at':'" at "','client':'c1'," words "}"
 #define WRITE(words) STEP("3s", words)
-#define BEHIND ",'features':true,'mount':{'write_behind':true,'burst_start':1}"
+#define BEHIND ",'mount':{'write_behind':true,'burst_start':1}"
 
 static const struct writer writers[] = {
     {"", WRITE("'put':'f'"), "f", 1},
@@ -73,7 +73,7 @@ static const struct writer writers[] = {
     {"", WRITE("'untar':'f'"), "f/2", 3},
     {"", WRITE("'rsync':'f'"), "f/2", 3},
     {"", WRITE("'database':'f'"), "f", 1},
-    {",'features':true", WRITE("'database':'f'"), "f", 1},
+    {"", WRITE("'database':'f'"), "f", 1},
     {BEHIND, WRITE("'untar':'f'"), "f/2", 3},
     {"", WRITE("'calls':'f','script':'open a wc; write 0 64; close'"), "f/a", 1},
     {BEHIND, WRITE("'calls':'f','script':'mkdir d; open d/b wc; write 0 64; close'"), "f/d/b", 1},
@@ -184,7 +184,6 @@ static void a_backup_loses_newer_content_unless_it_is_written_again(void **state
 #define REMOVE "'remove':'f'"
 #define RENAME "'rename':'f','to_path':'g'"
 #define MOVE "'move':'f','to_path':'g'"
-#define FEATURES ",'features':true"
 
 /* The backup is taken at 2 s, so it lacks the change at 3 s. `files` counts those that are still read back. */
 static const struct writer older[] = {
@@ -193,9 +192,8 @@ static const struct writer older[] = {
     {"", BEFORE(APPEND) WRITE(APPEND), "f", 0},
     {"", BEFORE(APPEND) WRITE(APPEND) THEN(APPEND), "f", 0},
     {",'holds':{'files':3,'file':'1KB'}", WRITE("'put':'mix/1'"), "mix/1", 2},
-    {FEATURES,
-     BEFORE(SCRIPT("open b wc; write 0 64; close; open a wc; write 0 128; close")) WRITE(SCRIPT("rename b a")), "s/a",
-     1},
+    {"", BEFORE(SCRIPT("open b wc; write 0 64; close; open a wc; write 0 128; close")) WRITE(SCRIPT("rename b a")),
+     "s/a", 1},
 };
 
 /* The same, but the name is missing at the end. */
@@ -204,7 +202,7 @@ static const struct writer missing[] = {
     {"", BEFORE(PUT) WRITE(RENAME), "g", 1},
     {"", BEFORE("'put':'d/f'") WRITE("'rename':'d','to_path':'e'"), "e/f", 1},
     {"", BEFORE(PUT) WRITE(PUT) THEN(RENAME), "f", 1},
-    {FEATURES, BEFORE(SCRIPT("open a wc; write 0 64; close")) WRITE(SCRIPT("link a b")), "s/b", 1},
+    {"", BEFORE(SCRIPT("open a wc; write 0 64; close")) WRITE(SCRIPT("link a b")), "s/b", 1},
     {"", BEFORE(PUT) WRITE(PUT) THEN(REMOVE), "f", 0}, /* it removes only the older version */
     /* The removal is refused with NOT_FOUND. */
     {"", BEFORE("'put':'x'") WRITE(PUT) THEN(REMOVE), "f", 1},
@@ -316,7 +314,7 @@ static enum sim_verdict_kind verdict_with_gateways(const char *faults)
     char text[512];
 
     (void)snprintf(text, sizeof text,
-                   "{\"dfs_scenario\":1,\"duration\":\"20s\",\"cluster\":{\"data\":3,\"clients\":1,\"features\":true},"
+                   "{\"dfs_scenario\":1,\"duration\":\"20s\",\"cluster\":{\"data\":3,\"clients\":1},"
                    "\"s3\":{\"requests\":60,\"flaws\":0,\"size\":{\"between\":[\"1KB\",\"20KB\"]}},\"faults\":[%s]}",
                    faults);
     return verdict_of(text);
@@ -334,8 +332,7 @@ static void the_bytes_of_s3_objects_are_compared(void **state)
 }
 
 #define IN_SNAPSHOT \
-    "{\"dfs_scenario\":1,\"duration\":\"1s\",\"cluster\":{\"data\":1,\"clients\":1,\"replication\":1," \
-    "\"features\":true}," \
+    "{\"dfs_scenario\":1,\"duration\":\"1s\",\"cluster\":{\"data\":1,\"clients\":1,\"replication\":1}," \
     "\"script\":[\"client a; a PUT path=d/f data=a100; a SET_SNAPSHOT path=d name=s\"," \
     "\"a REMOVE path=d/f; a PURGE path=d/f"
 

@@ -289,24 +289,7 @@ static void a_failure_that_needs_a_mode_shrinks_as_the_sweep_advises(void **stat
     assert_int_equal(command("run small.json --seed 1"), 1);
 }
 
-static void a_result_with_mounts_says_that_features_are_off(void **state)
-{
-    char text[8192];
-
-    (void)state;
-    for (int has_features = 0; has_features < 2; has_features++) {
-        (void)snprintf(text, sizeof text,
-                       "{\"dfs_scenario\":1,\"duration\":\"2s\",\"cluster\":{\"mounts\":1,\"features\":%s},"
-                       "\"workload\":[{\"at\":\"1s\",\"client\":\"c1\",\"edit\":\"x\"}]}",
-                       has_features ? "true" : "false");
-        (void)file_with("mounts.json", text);
-        assert_int_equal(command("run mounts.json"), 0);
-        read_file("out", text, sizeof text);
-        assert_int_equal(strstr(text, "features are off") == NULL, has_features);
-    }
-}
-
-static bool gets_features(const char *text, uint64_t seed)
+static bool is_new(const char *text, uint64_t seed)
 {
     const struct sim_source source = {
         .file = "story", .bytes = (char *)(uintptr_t)text, .count = text != NULL ? strlen(text) : 0, .features = true};
@@ -314,10 +297,10 @@ static bool gets_features(const char *text, uint64_t seed)
     struct dfs_conf_error error;
 
     assert_int_equal(sim_source_read(&source, seed, &scenario, &error), DFS_OK);
-    const bool features = scenario.cluster.features;
+    const bool is_migrated = sim_scenario_is_migrated(&scenario);
 
     sim_scenario_close(&scenario);
-    return features;
+    return !is_migrated;
 }
 
 #define SHORT(keys) "{\"dfs_scenario\":1,\"duration\":\"2s\"" keys "}"
@@ -325,26 +308,23 @@ static bool gets_features(const char *text, uint64_t seed)
 static void the_option_features_spares_scenarios_of_older_clusters(void **state)
 {
     (void)state;
-    assert_true(gets_features(SHORT(""), 1));
-    assert_true(gets_features(SHORT(",\"cluster\":{\"mounts\":1}"), 1));
-    assert_false(gets_features(SHORT(",\"cluster\":{\"features\":false}"), 1));
-    assert_false(gets_features(SHORT(",\"operator\":{\"features\":\"1s\"}"), 1));
-    assert_false(gets_features(SHORT(",\"cluster\":{\"hosts\":[{\"host\":\"c1\",\"protocol\":5}]}"), 1));
-    for (uint64_t seed = 1; seed <= 20; seed++)
-        assert_true(gets_features(NULL, seed));
+    assert_true(is_new(SHORT(""), 1));
+    assert_false(is_new(SHORT(",\"cluster\":{\"features\":false}"), 1));
+    for (uint64_t seed = 1; seed <= 100; seed++)
+        assert_true(is_new(NULL, seed));
 }
 
-static void a_failure_that_needs_features_is_repeated(void **state)
+static void a_failure_that_needs_an_option_is_repeated(void **state)
 {
     char text[8192];
 
     (void)state;
-    (void)file_with("old.json", SHORT(",\"script\":[\"client a; a FEATURES -> features=0\"]"));
+    (void)file_with("old.json", SHORT(",\"script\":[\"client a; a MOUNT_DEFAULTS -> mode=1\"]"));
     assert_int_equal(command("sweep old.json --seeds 1"), 0);
-    assert_int_equal(command("sweep old.json --seeds 1 --features"), 1);
+    assert_int_equal(command("sweep old.json --seeds 1 --private"), 1);
     read_file("out", text, sizeof text);
-    assert_non_null(strstr(text, "run old.json --seed 1 --features"));
-    assert_int_equal(command("run old.json --seed 1 --features"), 1);
+    assert_non_null(strstr(text, "run old.json --seed 1 --private"));
+    assert_int_equal(command("run old.json --seed 1 --private"), 1);
 }
 
 static size_t occurrences(const char *text, const char *words)
@@ -450,9 +430,8 @@ int main(void)
         cmocka_unit_test(results_have_times_and_causes),
         cmocka_unit_test(a_failure_names_its_line),
         cmocka_unit_test(a_failure_that_needs_a_mode_shrinks_as_the_sweep_advises),
-        cmocka_unit_test(a_result_with_mounts_says_that_features_are_off),
         cmocka_unit_test(the_option_features_spares_scenarios_of_older_clusters),
-        cmocka_unit_test(a_failure_that_needs_features_is_repeated),
+        cmocka_unit_test(a_failure_that_needs_an_option_is_repeated),
         cmocka_unit_test(failures_are_grouped_by_cause),
         cmocka_unit_test(all_files_are_read_first),
         cmocka_unit_test(two_scenarios_are_compared),

@@ -43,13 +43,12 @@ struct writer {
 #define WRITE(words) STEP("3s", words)
 #define THEN(words) "," STEP("4s", words)
 #define CALLS(script) "'calls':'s','script':'" script "'"
-#define FEATURES ",'features':true"
-#define BEHIND FEATURES ",'mount':{'write_behind':true,'burst_start':1}"
+#define BEHIND ",'mount':{'write_behind':true,'burst_start':1}"
 
 static const struct writer writers[] = {
     {PUT, "", WRITE("'put':'f'"), "f"},
     {WORKLOAD, "", WRITE("'put':'f','stream':true"), "f"},
-    {WORKLOAD, FEATURES, WRITE("'put':'f','sparse':true,'size':'100KB'"), "f"},
+    {WORKLOAD, "", WRITE("'put':'f','sparse':true,'size':'100KB'"), "f"},
     {WORKLOAD, "", WRITE("'append':'f'"), "f"},
     {WORKLOAD, "", WRITE("'put':'e'") THEN("'move':'e','to_path':'f'"), "f"},
     {WORKLOAD, "", WRITE("'put':'d/f'") THEN("'rename':'d','to_path':'e'"), "e/f"},
@@ -58,11 +57,11 @@ static const struct writer writers[] = {
     {WORKLOAD, "", WRITE("'log':'f'"), "f"},
     {WORKLOAD, "", WRITE("'untar':'t'"), "t/0"},
     {WORKLOAD, "", WRITE("'rsync':'t'"), "t/0"},
-    {WORKLOAD, FEATURES, WRITE("'database':'f'"), "f"},
+    {WORKLOAD, "", WRITE("'database':'f'"), "f"},
     {WORKLOAD, BEHIND, WRITE("'untar':'t'"), "t/0"},
     {WORKLOAD, BEHIND, WRITE(CALLS("open a wc; write 0 64; fsync")), "s/a"},
-    {WORKLOAD, FEATURES, WRITE(CALLS("open a wc; write 0 64; close; link a b")), "s/b"},
-    {WORKLOAD, FEATURES ",'mounts':1,'libdfs':true",
+    {WORKLOAD, "", WRITE(CALLS("open a wc; write 0 64; close; link a b")), "s/b"},
+    {WORKLOAD, ",'mounts':1,'libdfs':true",
      "{'at':'3s','client':'c2'," CALLS("put a 8; open a w; write 0 64; close") "}", "s/a"},
     {PRELOADED, ",'holds':{'files':3,'file':'1KB'}", "", "mix/1"},
     {TRASH, "", WRITE("'put':'f'") THEN("'remove':'f'"), "f"},
@@ -278,7 +277,7 @@ static const struct row rows[] = {
      PUT,
      LIST(BLINK("'crash':'meta'"), BLINK("'pause':'meta'")),
      "\"mirror_lag\"",
-     FEATURES,
+     "",
      .workload = STEP("1s", "'put':'d/a'"),
      .rest = MIRROR},
     {.expect = "{'verified':'all'}",
@@ -291,14 +290,15 @@ static const struct row rows[] = {
      PUT,
      LIST(AT("'slow':{'host':'d1'}")),
      "\"verified\"",
-     FEATURES,
+     "",
      .rest = ",'operator':{'lifecycle':10,'commands':5,'quotas':5}"},
     {.expect = "{'verified':'all'}",
      "\"bursts\" were skipped",
      PUT,
      LIST(AT("'crash':'d1'")),
      "\"verified\"",
-     ",'mounts':2" FEATURES ",'mount':{'exercise':1,'bursts':1}"},
+     ",'mounts':2"
+     ",'mount':{'exercise':1,'bursts':1}"},
     {.expect = "{'verified':'all'}",
      "were skipped: they need",
      PUT,
@@ -392,8 +392,8 @@ static void read_row(const struct row *row, struct sim_scenario *scenario)
     char text[TEXT_BYTES];
 
     (void)snprintf(text, sizeof text,
-                   "{'dfs_scenario':1,'cluster':{'data':4,'clients':2%s},'workload':[%s],\n'expect':[%s]%s}",
-                   has_mirror ? FEATURES : "", STEP("1s", "'put':'f','id':'x'"), row->expect, has_mirror ? MIRROR : "");
+                   "{'dfs_scenario':1,'cluster':{'data':4,'clients':2%s},'workload':[%s],\n'expect':[%s]%s}", "",
+                   STEP("1s", "'put':'f','id':'x'"), row->expect, has_mirror ? MIRROR : "");
     read_text(text, "f", scenario);
 }
 
@@ -500,11 +500,11 @@ static void assert_audited(json_t *result, const char *text, bool is_lost)
 static void files_of_the_final_steps_are_audited(void **state)
 {
     static const char *const scenarios[] = {
-        FINAL(FEATURES, "'operator':{'lifecycle':20}"),
-        FINAL(FEATURES, "'operator':{'quotas':20}"),
-        FINAL(FEATURES, "'operator':{'commands':20}"),
-        FINAL(FEATURES ",'mounts':2,'mount':{'exercise':2,'unmount':true}", "'workload':[]"),
-        FINAL(FEATURES ",'mounts':2,'mount':{'bursts':2,'write_behind':true}", "'workload':[]"),
+        FINAL("", "'operator':{'lifecycle':20}"),
+        FINAL("", "'operator':{'quotas':20}"),
+        FINAL("", "'operator':{'commands':20}"),
+        FINAL(",'mounts':2,'mount':{'exercise':2,'unmount':true}", "'workload':[]"),
+        FINAL(",'mounts':2,'mount':{'bursts':2,'write_behind':true}", "'workload':[]"),
     };
 
     (void)state;
@@ -557,8 +557,8 @@ static void a_result_says_what_was_not_checked(void **state)
     shows(FINAL("", "'settle':'5s','expect':[{'event':'evicted','to':'1h','at_most':0}]"), SIM_PASS, "\"window\":");
     shows(FINAL("", "'workload':[" WRITE(CALLS("write 0 8; close")) "]"), SIM_VACUOUS, "all calls of step 0");
     shows(FINAL("", "'operator':{'snapshots':'100ms'},'workload':[]"), SIM_PASS, "took no snapshot");
-    shows(FINAL(FEATURES, "'s3':{'remove_key':'10m'}"), SIM_PASS, "no access key was removed");
-    shows(FINAL(FEATURES, "'s3':{'within':'1ns','exchanges':32}"), SIM_PASS, "no request was held to");
+    shows(FINAL("", "'s3':{'remove_key':'10m'}"), SIM_PASS, "no access key was removed");
+    shows(FINAL("", "'s3':{'within':'1ns','exchanges':32}"), SIM_PASS, "no request was held to");
 #undef MANY
 }
 
@@ -594,14 +594,13 @@ static void only_new_content_cancels_a_rollback(void **state)
 #define REPLACED(later) SCENARIO("", PUT_F THEN("'put':'f'") later, ROLL_BACK, "")
 #define OLDER(path) "{\"path\":\"" path "\",\"status\":\"DATA_LOST\""
     (void)state;
-    shows(EDITED(FEATURES, LATER(CALLS("open a w; write 1024 8; close"))), SIM_FAIL, OLDER("s/a"));
     shows(EDITED("", LATER(CALLS("open a w; write 1024 8; close"))), SIM_FAIL, OLDER("s/a"));
-    shows(EDITED(FEATURES, LATER(CALLS("open a w; truncate 2048; close"))), SIM_FAIL, OLDER("s/a"));
-    shows(EDITED(FEATURES, LATER(CALLS("rename a b; open b w; write 1024 8; close"))), SIM_FAIL, "\"path\":\"s/a\"");
-    shows(EDITED(FEATURES ",'mounts':1,'libdfs':true",
-                 ",{'at':'16s','client':'c2'," CALLS("open a w; write 1024 8; close") "}"),
+    shows(EDITED("", LATER(CALLS("open a w; write 1024 8; close"))), SIM_FAIL, OLDER("s/a"));
+    shows(EDITED("", LATER(CALLS("open a w; truncate 2048; close"))), SIM_FAIL, OLDER("s/a"));
+    shows(EDITED("", LATER(CALLS("rename a b; open b w; write 1024 8; close"))), SIM_FAIL, "\"path\":\"s/a\"");
+    shows(EDITED(",'mounts':1,'libdfs':true", ",{'at':'16s','client':'c2'," CALLS("open a w; write 1024 8; close") "}"),
           SIM_FAIL, OLDER("s/a"));
-    shows(EDITED(FEATURES, LATER(CALLS("open a wt; write 0 8; close"))), SIM_PASS, "\"lost\":[]");
+    shows(EDITED("", LATER(CALLS("open a wt; write 0 8; close"))), SIM_PASS, "\"lost\":[]");
     shows(REPLACED(LATER("'remove':'f'") LAST("'restore':'f'")), SIM_FAIL, OLDER("f"));
     shows(REPLACED(LATER("'put':'f'")), SIM_PASS, "\"lost\":[]");
     shows(REPLACED("," STEP("5s", "'stat':'f'")), SIM_FAIL, OLDER("f"));
@@ -629,9 +628,9 @@ static void a_pass_hides_no_doubt(void **state)
     shows(
         SCENARIO("", PUT_F THEN("'get':'f','id':'x'"), NEW_DISKS, EXPECT("{'operation':'x','is':['OK','DATA_LOST']}")),
         SIM_FAIL, "cannot be read at the end");
-    shows(SCENARIO(FEATURES, PUT_F, AT("'replication':2"), EXPECT("{'replicated':'all','by':'10001ms'}")), SIM_FAIL,
+    shows(SCENARIO("", PUT_F, AT("'replication':2"), EXPECT("{'replicated':'all','by':'10001ms'}")), SIM_FAIL,
           "had not finished");
-    shows(SCENARIO(FEATURES, PUT_F, AT("'replication':2"), EXPECT("{'replicated':'all','by':'15s'}")), SIM_PASS, "");
+    shows(SCENARIO("", PUT_F, AT("'replication':2"), EXPECT("{'replicated':'all','by':'15s'}")), SIM_PASS, "");
     shows(SCENARIO("", WRITE("'put':'f'"), ROLL_BACK, EXPECT("{'replicated':'f','by':'19s'},{'lost':'f'}")), SIM_FAIL,
           "does not have the acknowledged version");
     shows(SCENARIO("", PUT_F, AT("'quota':{'directory':'other','files':1}"), ""), SIM_VACUOUS, "limits nothing");
@@ -643,8 +642,8 @@ static void a_lasting_fault_is_not_blamed_on_dfs(void **state)
 {
 #define QUOTA AT("'quota':{'account':'c1','files':1}")
     (void)state;
-    shows(SCENARIO(FEATURES, PUT_F, QUOTA, ",'operator':{'quotas':5}"), SIM_PASS, "lasting quota");
-    shows(SCENARIO(FEATURES ",'mounts':2,'mount':{'exercise':2}", PUT_F, QUOTA, ""), SIM_PASS, "\"exercise\":");
+    shows(SCENARIO("", PUT_F, QUOTA, ",'operator':{'quotas':5}"), SIM_PASS, "lasting quota");
+    shows(SCENARIO(",'mounts':2,'mount':{'exercise':2}", PUT_F, QUOTA, ""), SIM_PASS, "\"exercise\":");
     shows(SCENARIO(",'holds':{'files':150,'file':'1KB'}", "", AT("'partition':['clients','data']"), ""), SIM_VACUOUS,
           "\"lost\":[]");
     shows(SCENARIO("", PUT_F, AT("'start_on':{'host':'auth','disk':'empty'}"), ""), SIM_VACUOUS, "\"lost\":[]");

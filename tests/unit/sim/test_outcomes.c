@@ -16,8 +16,7 @@ static void reports(const char *keys, const char *const *phrases)
     char *report = NULL;
     size_t bytes = 0;
 
-    (void)snprintf(text, sizeof text, "{'dfs_scenario':1,'duration':'40s','cluster':{'data':3,'features':true},%s}",
-                   keys);
+    (void)snprintf(text, sizeof text, "{'dfs_scenario':1,'duration':'40s','cluster':{'data':3},%s}", keys);
     for (char *at = text; (at = strchr(at, '\'')) != NULL;)
         *at = '"';
     if (sim_scenario_read(&scenario, "story", text, strlen(text), 1, &error) != DFS_OK)

@@ -22,11 +22,8 @@ static void every_example_is_read(void **state)
                              strcmp(example->part, "expect") == 0;
         const bool is_work = strcmp(example->part, "workload") == 0;
         const char *cluster = strcmp(example->part, "faults") == 0 ? "\"cluster\": {\"metadata\": 2, \"auth\": 2}, "
-                              : strstr(example->text, "mirror_lag") != NULL
-                                  ? "\"cluster\": {\"features\": true}, \"mirror\": {\"interval\": \"1s\"}, "
-                              : strstr("workload s3 trees mirror", example->part) != NULL
-                                  ? "\"cluster\": {\"features\": true}, "
-                                  : "";
+                              : strstr(example->text, "mirror_lag") != NULL ? "\"mirror\": {\"interval\": \"1s\"}, "
+                                                                            : "";
         struct dfs_conf_text text = {0};
         struct dfs_conf_error error = {.text = ""};
         struct sim_scenario scenario;

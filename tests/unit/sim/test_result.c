@@ -155,7 +155,7 @@ static void a_vacuous_run_names_its_cause(void **state)
 static void an_upgrade_needs_a_later_restart(void **state)
 {
 #define RESTART_AT(time) \
-    "'duration':'20s','cluster':{'data':3,'hosts':[{'host':'all','protocol':5,'upgraded':'9s'}]}," \
+    "'duration':'20s','cluster':{'data':3,'hosts':[{'host':'all','protocol':9,'upgraded':'9s'}]}," \
     "'workload':[{'at':'1s','put':'x'}],'faults':[{'at':'" time "','leave':'d1','for':'1s'}]"
     (void)state;
     run(RESTART_AT("10s"), SIM_PASS);
@@ -328,14 +328,12 @@ static void limits_of_the_model_are_noted(void **state)
     (void)state;
     run("'cluster':{'metadata':3}," RESTORE, SIM_PASS);
     reports("does not roll back etcd");
-    run("'cluster':{'metadata':3,'hosts':[{'host':'c2','protocol':1}]}", SIM_PASS);
-    reports("protocol 1 was raised to 5");
     run("'cluster':{'scale':100},'workload':[{'at':'1s','put':'a'}]", SIM_PASS);
     reports("latencies under load");
     run("'cluster':{'capacity':'1TB','scale':10000,'holds':{'files':1,'file':'900MB','block':'900MB'}}", SIM_PASS);
     reports("false timeouts");
     run("'cluster':{'capacity':'1TB','scale':10000,'holds':{'files':1,'file':'800MB','block':'800MB'},"
-        "'hosts':[{'host':'c2','protocol':1}]}",
+        "'block_files':true}",
         SIM_PASS);
     assert_null(strstr(report, "  note "));
 }

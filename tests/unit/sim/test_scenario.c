@@ -405,7 +405,7 @@ static void expectations(void **state)
               "{\"operations\":\"abort_put\",\"succeed\":0.99,\"within\":\"1s\",\"clients\":\"all\"},"
               "{\"balanced\":0.1,\"by\":\"30s\"},{\"drained\":\"d1\",\"by\":\"30s\"},{\"verified\":\"all\"},"
               "{\"mirror_lag\":\"9s\"},{\"reaches\":\"pack.published\"}],"
-              "\"mirror\":{\"interval\":\"1s\"},\"cluster\":{\"features\":true}}",
+              "\"mirror\":{\"interval\":\"1s\"}}",
               1, &scenario);
     assert_int_equal(scenario.expects_count, SIM_EXPECT_COUNT);
     for (unsigned kind = 0; kind < SIM_EXPECT_COUNT; kind++)

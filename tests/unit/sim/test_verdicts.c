@@ -12,7 +12,7 @@
 
 #include <cmocka.h>
 
-#define CLUSTER "'cluster': {'data': 3, 'clients': 1, 'recommended': true}, "
+#define CLUSTER "'cluster': {'data': 3, 'clients': 1}, "
 #define WRITES "'workload': [{'at': '1s', 'repeat': '2s', 'put': 'f{n}', 'size': '1KB'}], "
 #define VERIFIED "{'verified': 'all'}"
 #define SNAPSHOT "{'at': '1s', 'put': 'h/a', 'size': '9KB'}, {'at': '2s', 'snapshot': 'h/.snapshots/s'}, "
@@ -43,7 +43,7 @@ static void ends_with(const char *keys, enum sim_verdict_kind verdict, const cha
 }
 
 #define ZONES \
-    "'duration': '40s', 'cluster': {'data': 6, 'zones': 3, 'recommended': true, 'hosts': [{'host': 'meta', 'zone': " \
+    "'duration': '40s', 'cluster': {'data': 6, 'zones': 3, 'hosts': [{'host': 'meta', 'zone': " \
     "'zone-0'}]}, " WRITES
 
 static void a_zone_fails_with_all_its_hosts(void **state)
@@ -104,7 +104,7 @@ static void snapshots_count_as_files(void **state)
     ends_with("'duration': '9s', " CLUSTER "'workload': [" SNAPSHOT "{'at': '3s', 'put': 'h/b', 'size': '1KB'}], "
               "'expect': [{'readable': 'h/.snapshots/s/b', 'at': '5s'}]",
               SIM_FAIL, "NOT_FOUND");
-    ends_with("'duration': '9s', 'cluster': {'data': 4, 'recommended': true}, 'workload': [" SNAPSHOT
+    ends_with("'duration': '9s', 'cluster': {'data': 4}, 'workload': [" SNAPSHOT
               "{'at': '3s', 'remove': 'h/a'}], 'faults': [{'at': '5s', 'crash': ['d1', 'd2']}, "
               "{'at': '5s', 'crash': 'meta', 'for': '1s'}], 'expect': [{'replicated': 'all', 'by': '7s'}]",
               SIM_FAIL, "1 of 1 blocks are under-replicated");
@@ -113,7 +113,7 @@ static void snapshots_count_as_files(void **state)
 static void kept_blocks_are_repaired_before_the_end(void **state)
 {
     (void)state;
-    ends_with("'duration': '6s', 'cluster': {'data': 5, 'recommended': true, 'config': "
+    ends_with("'duration': '6s', 'cluster': {'data': 5, 'config': "
               "{'repair_bandwidth': '1KB/s'}}, 'workload': [" SNAPSHOT "{'at': '3s', 'remove': 'h/a'}], "
               "'faults': [{'at': '5s', 'crash': ['d1', 'd2']}], 'expect': [{'repairs': {'at_least': 1}}]",
               SIM_PASS, "");
@@ -161,7 +161,7 @@ static void ordinary_paths_work(void **state)
 }
 
 #define CODED(size) \
-    "'duration': '25s', 'cluster': {'data': 6, 'servers_per_host': 2, 'recommended': true, 'erasure': true, " \
+    "'duration': '25s', 'cluster': {'data': 6, 'servers_per_host': 2, " \
     "'config': {'erasure_after': '2s'}}, 'workload': [{'at': '1s', 'put': 'a', 'size': '" size "'}], " \
     "'expect': [{'replicated': 'all', 'by': '24s'}], 'faults': [{'at': '2s', 'storage': 'coded'}"
 

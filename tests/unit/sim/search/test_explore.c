@@ -353,21 +353,22 @@ static void a_schedule_with_a_pause_is_replayed(void **state)
     assert_int_equal(unlink(file), 0);
 }
 
-/* Only a cluster with features stores holes. */
-static void a_schedule_keeps_the_option_features(void **state)
+/* Only a posix mount truncates a file when it opens it. */
+static void a_schedule_keeps_the_option_private(void **state)
 {
     static struct sim_explore_result result;
     struct sim_source source =
         source_of("{\"dfs_scenario\":1,\"duration\":\"2s\",\"settle\":\"4s\",\"cluster\":{\"data\":2,\"clients\":1,"
                   "\"replication\":2,\"config\":{\"scrypt_n\":16}},\"faults\":[{\"at\":\"1s\",\"crash\":\"meta\"}],"
-                  "\"workload\":[{\"at\":\"0s\",\"client\":\"c1\",\"put\":\"a\",\"size\":\"1KB\",\"sparse\":true},"
+                  "\"workload\":[{\"at\":\"0s\",\"client\":\"c1\",\"calls\":\"a\","
+                  "\"script\":\"open a wc; write 0 8; close; open a wt; write 0 8; close\"},"
                   "{\"at\":\"1s\",\"client\":\"c1\",\"put\":\"b\",\"size\":\"1KB\"}]}");
     const struct sim_explore_options options = {.source = &source, .scope = {.seed = 1}, .depth = 1000};
     char file[] = "/tmp/dfs-test-schedule-XXXXXX";
     const int fd = mkstemp(file);
 
     (void)state;
-    source.features = true;
+    source.is_private = true;
     assert_true(fd >= 0 && sim_explore(&options, &result));
     assert_int_equal(result.verdict, SIM_STUCK);
     json_t *schedule = sim_schedule_make(&options, &result);
@@ -375,7 +376,7 @@ static void a_schedule_keeps_the_option_features(void **state)
     assert_int_equal(json_dump_file(schedule, file, 0), 0);
     assert_int_equal(sim_schedule_replay(&(struct sim_replay){.file = file, .json = true}),
                      sim_verdict_exit_code(SIM_STUCK));
-    assert_int_equal(json_object_del(schedule, "features"), 0);
+    assert_int_equal(json_object_del(schedule, "private"), 0);
     assert_int_equal(json_dump_file(schedule, file, 0), 0);
     assert_int_equal(sim_schedule_replay(&(struct sim_replay){.file = file, .json = true}), 2);
     json_decref(schedule);
@@ -470,7 +471,7 @@ int main(void)
         cmocka_unit_test(the_same_scope_gives_the_same_numbers),
         cmocka_unit_test(a_search_reports_the_limit_that_stopped_it),
         cmocka_unit_test(a_failing_schedule_is_replayed_from_its_file),
-        cmocka_unit_test(a_schedule_keeps_the_option_features),
+        cmocka_unit_test(a_schedule_keeps_the_option_private),
         cmocka_unit_test(a_schedule_with_a_pause_is_replayed),
         cmocka_unit_test(schedules_in_the_released_wording_are_replayed),
         cmocka_unit_test(released_steps_are_upgraded_once),
