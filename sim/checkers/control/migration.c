@@ -184,7 +184,7 @@ static bool at_rest(struct sim_run *run, void *arg, char *why, size_t room)
 static const struct sim_message_hook messages[] = {
     {DFS_MSG_JOINED, SIM_SENT | SIM_BLIND, on_reply},   {DFS_MSG_PUT_PLAN, SIM_SENT | SIM_BLIND, on_reply},
     {DFS_MSG_PUT_DONE, SIM_SENT | SIM_BLIND, on_reply}, {DFS_MSG_GET_PLAN, SIM_SENT | SIM_BLIND, on_reply},
-    {DFS_MSG_LOOKED, SIM_SENT | SIM_BLIND, on_reply},
+    {DFS_MSG_LOOKED, SIM_SENT | SIM_BLIND, on_reply},   {DFS_MSG_MADE, SIM_SENT | SIM_BLIND, on_reply},
 };
 
 const struct sim_checker sim_checker_migration = {.name = CHECKER,
