@@ -6,7 +6,6 @@
 #include "sim/report/trace_file.h"
 #include "sim/job/process.h"
 #include "sim/report/report.h"
-#include "sim/search/step_upgrade.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -252,36 +251,16 @@ static void print_nothing(struct walker *walker, size_t at, bool own)
 }
 
 /* Finds the move with these words; SIZE_MAX: there is none. */
-static size_t move_find(struct walker *walker, const char *saved)
+static size_t move_find(struct walker *walker, const char *wanted)
 {
-    char wanted[SIM_MOVE_WORDS_BYTES];
     char words[SIM_MOVE_WORDS_BYTES];
 
-    sim_step_upgrade(saved, wanted);
     for (size_t i = 0; i < walker->count; i++) {
         sim_scope_words(walker->scope, walker->moves, i, words);
         if (strcmp(words, wanted) == 0)
             return i;
     }
     return SIZE_MAX;
-}
-
-/* Schedules from earlier releases lack the cluster maps that precede some replies. Returns whether one was waiting. */
-static bool deliver_map(struct walker *walker, const struct sim_replay *replay)
-{
-    static const char prefix[] = "CLUSTER_MAP from ";
-    char words[SIM_MOVE_WORDS_BYTES];
-
-    for (size_t i = 0; i < walker->count; i++) {
-        sim_scope_words(walker->scope, walker->moves, i, words);
-        if (strncmp(words, prefix, sizeof prefix - 1) != 0)
-            continue;
-        if (!replay->json)
-            print_step(walker, i, true);
-        sim_scope_apply(walker->scope, &walker->moves[i]);
-        return true;
-    }
-    return false;
 }
 
 static int cannot_step(struct walker *walker, const char *file, size_t step, const char *wanted)
@@ -304,12 +283,10 @@ static int replay_steps(struct walker *walker, const struct sim_replay *replay, 
 
     for (size_t i = 0; i < json_array_size(steps) && !has_failed(walker); i++) {
         const char *wanted = json_string_value(json_object_get(json_array_get(steps, i), "do"));
-        size_t at;
 
-        do {
-            list_moves(walker);
-            at = wanted != NULL ? move_find(walker, wanted) : SIZE_MAX;
-        } while (at == SIZE_MAX && deliver_map(walker, replay));
+        list_moves(walker);
+        const size_t at = wanted != NULL ? move_find(walker, wanted) : SIZE_MAX;
+
         if (at == SIZE_MAX)
             return cannot_step(walker, replay->file, i, wanted != NULL ? wanted : "?");
         if (!replay->json)

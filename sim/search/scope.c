@@ -490,7 +490,7 @@ static const char *message_words(const struct sim_choice *choice, char *text, si
 {
     const struct sim_message message = {.head = choice->head, .head_bytes = choice->head_bytes};
     const uint32_t type = sim_message_number(&message);
-    /* Schedules that earlier releases have saved name a standby's refusal STATUS. */
+    /* A refusal has the same name in both of its encodings. */
     const char *name = dfs_message_name(type == DFS_TYPE_STATUS_2 ? DFS_MSG_STATUS : type);
 
     (void)snprintf(text, room, "%s from %s to %s", strcmp(name, "?") == 0 ? "bytes" : name,

@@ -1,7 +1,6 @@
 /* Exploring: merged states are equal, merging changes no outcome, and a failing schedule can be replayed. */
 #include "core/base/mem.h"
 #include "sim/search/explore.h"
-#include "sim/search/step_upgrade.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -389,40 +388,6 @@ static int replay(const char *file)
     return sim_schedule_replay(&(struct sim_replay){.file = file, .json = true});
 }
 
-/* Release 74427e82 accepts both files. */
-static void schedules_in_the_released_wording_are_replayed(void **state)
-{
-    (void)state;
-    assert_int_equal(replay(DFS_TESTS_DIR "/golden/schedules/local-journal.json"), 0);
-    assert_int_equal(replay(DFS_TESTS_DIR "/golden/schedules/shared-journal.json"), 0);
-}
-
-/* The steps that those files lack. */
-static void released_steps_are_upgraded_once(void **state)
-{
-    static const char *const steps[][2] = {
-        {"a deadline of d1 is due [2]", "a timer of d1 fires [2]"},
-        {"LOST: beat of meta on its way to the journal", "LOST: beat of meta, a journal request on its way to etcd"},
-        {"the connect of c2 to meta ends; what waits for all the rest: the connect of c1 to meta ends",
-         "the connection attempt of c2 to meta ends; this event is postponed until all others are done: "
-         "the connection attempt of c1 to meta ends"},
-    };
-    char words[SIM_MOVE_WORDS_BYTES];
-    char overlong[4 * SIM_MOVE_WORDS_BYTES] = "";
-
-    (void)state;
-    for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
-        sim_step_upgrade(steps[i][0], words);
-        assert_string_equal(words, steps[i][1]);
-        sim_step_upgrade(steps[i][1], words);
-        assert_string_equal(words, steps[i][1]);
-    }
-    for (size_t at = 0; at + sizeof "has done:" < sizeof overlong; at += strlen("has done:"))
-        memcpy(overlong + at, "has done:", sizeof "has done:");
-    sim_step_upgrade(overlong, words);
-    assert_int_equal(strlen(words), SIM_MOVE_WORDS_BYTES - 1);
-}
-
 /* A search with a limit on overtakings can save such a step. */
 static void a_step_that_postpones_an_event_is_replayed(void **state)
 {
@@ -430,15 +395,18 @@ static void a_step_that_postpones_an_event_is_replayed(void **state)
         HEAD "\"workload\":[{\"at\":\"0s\",\"clients\":\"all\",\"put\":\"{client}\",\"size\":\"1KB\"}]}";
     char file[] = "/tmp/dfs-test-schedule-XXXXXX";
     const int fd = mkstemp(file);
-    json_t *schedule = json_load_file(DFS_TESTS_DIR "/golden/schedules/local-journal.json", 0, NULL);
+    static const struct sim_explore_result no_steps;
+    const struct sim_source source = source_of(two_puts);
+    const struct sim_explore_options options = {.source = &source, .scope = {.seed = 1}, .depth = 1000};
+    json_t *schedule = sim_schedule_make(&options, &no_steps);
 
     (void)state;
     assert_true(fd >= 0);
-    assert_int_equal(json_object_set_new(schedule, "scenario", json_loads(two_puts, 0, NULL)), 0);
     assert_int_equal(json_object_set_new(schedule, "steps",
                                          json_pack("[{s:s}]", "do",
-                                                   "the connect of c2 to meta ends; what waits for all the rest: "
-                                                   "the connect of c1 to meta ends")),
+                                                   "the connection attempt of c2 to meta ends; this event is "
+                                                   "postponed until all others are done: "
+                                                   "the connection attempt of c1 to meta ends")),
                      0);
     assert_int_equal(json_dump_file(schedule, file, 0), 0);
     assert_int_equal(replay(file), 0);
@@ -473,8 +441,6 @@ int main(void)
         cmocka_unit_test(a_failing_schedule_is_replayed_from_its_file),
         cmocka_unit_test(a_schedule_keeps_the_option_private),
         cmocka_unit_test(a_schedule_with_a_pause_is_replayed),
-        cmocka_unit_test(schedules_in_the_released_wording_are_replayed),
-        cmocka_unit_test(released_steps_are_upgraded_once),
         cmocka_unit_test(a_step_that_postpones_an_event_is_replayed),
         cmocka_unit_test(a_vacuous_search_says_why),
     };
