@@ -11,6 +11,7 @@ struct file {
     struct sim_path_key key;
     struct dfs_list versions; /* or lines, in the order in which they began */
     bool is_torn;
+    bool is_shared;
     uint32_t writers[SIM_CLIENTS_MAX];
     dfs_time_ns written_at[SIM_CLIENTS_MAX]; /* when the last of them has closed it */
     char path[];
@@ -75,10 +76,30 @@ void sim_closes_end(struct sim_closed *closed, enum dfs_status status, dfs_time_
         closed->is_refused = !sim_status_leaves_open(status);
 }
 
+static bool is_written_since(const struct file *file, uint32_t client, dfs_time_ns since)
+{
+    return file->writers[client] > 0 || file->written_at[client] >= since;
+}
+
+static bool is_shared_and_written_since(const struct file *file, dfs_time_ns since)
+{
+    for (uint32_t client = 0; client < SIM_CLIENTS_MAX && file->is_shared; client++) {
+        if (is_written_since(file, client, since))
+            return true;
+    }
+    return false;
+}
+
+void sim_closes_share(struct sim_closes *closes, const char *path)
+{
+    file_of(closes, path)->is_shared = true;
+}
+
 void sim_closes_writes(struct sim_closes *closes, const char *path, uint32_t client, bool begins, dfs_time_ns at)
 {
     struct file *file = file_of(closes, path);
 
+    file->is_torn |= begins && is_shared_and_written_since(file, at + 1);
     file->writers[client] = begins ? file->writers[client] + 1 : file->writers[client] - 1;
     file->written_at[client] = dfs_time_max(file->written_at[client], at);
 }
@@ -212,7 +233,9 @@ const char *sim_closes_read(struct sim_closes *closes, const char *path, uint32_
     const bool may_be_lost = newer_than(file, NULL, closes->lost_since) == NULL;
     const dfs_time_ns due_at = may_be_lost ? 0 : opened_at;
 
-    if (file->is_torn || file->writers[client] > 0 || file->written_at[client] >= opened_at)
+    if (file->is_torn || is_written_since(file, client, opened_at) || is_shared_and_written_since(file, opened_at))
+        return NULL;
+    if (file->is_shared && closes->lost_since != DFS_NEVER) /* write-behind may have stored a part */
         return NULL;
     if (status != DFS_OK) {
         const struct sim_closed *newer = status == DFS_NOT_FOUND ? newer_than(file, NULL, due_at) : NULL;

@@ -48,6 +48,10 @@ void sim_closes_end(struct sim_closed *closed, enum dfs_status status, dfs_time_
  * writes at once. The end may be `at` a time that is still to come. */
 void sim_closes_writes(struct sim_closes *closes, const char *path, uint32_t client, bool begins, dfs_time_ns at);
 
+/* Other hosts too see what programs write to this file in place. It is judged only between such writers, and only as long
+ * as no two of them have overlapped. Call it before sim_closes_writes. */
+void sim_closes_share(struct sim_closes *closes, const char *path);
+
 /* What is in the file is not known any more: a write has failed half way. */
 void sim_closes_torn(struct sim_closes *closes, const char *path);
 

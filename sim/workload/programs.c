@@ -65,14 +65,27 @@ static void call(struct program *program, enum sim_call_kind kind, const char *p
     program->programs->env.call(program->programs->env.arg, program->operation, made);
 }
 
+/* Whether other hosts may see its file half written. A line of a log is whole in any case. */
+static bool is_shared(const struct program *program)
+{
+    return program->programs->env.has_timed_commits && program->operation->kind != SIM_OP_LOG;
+}
+
+/* The program has failed or was killed, so a part of what it has written in place may stay. */
+static void interrupted(struct program *program)
+{
+    if (program->is_in_place && is_shared(program))
+        sim_closes_torn(&program->programs->closes, program->path);
+}
+
 /* Opens a file. One that is written in place is seen by others on this host before it is closed. */
 static void open_file(struct program *program, const char *path, unsigned how, bool in_place)
 {
     program->call.how = how;
     program->opened_at = now_of(program);
     if (in_place) {
-        if (program->programs->env.has_timed_commits && (how & SIM_OPEN_APPENDS) == 0)
-            sim_closes_torn(&program->programs->closes, path); /* other hosts may see it half written */
+        if (is_shared(program))
+            sim_closes_share(&program->programs->closes, path);
         program->is_in_place = true;
         sim_closes_writes(&program->programs->closes, path, program->operation->client, true, now_of(program));
     }
@@ -174,6 +187,8 @@ static void on_done(struct sim_call *made, enum dfs_status status)
         program->is_open = status == DFS_OK;
     if (made->kind == SIM_CALL_CLOSE)
         program->is_open = false;
+    if (status != DFS_OK)
+        interrupted(program);
     /* Until RELEASE the machine keeps what it could not store, because a duplicate may be open. */
     if (made->kind == SIM_CALL_CLOSE)
         left(program, status == DFS_OK ? 0 : program->programs->env.release_ns);
@@ -571,6 +586,7 @@ static void programs_drop(struct dfs_list *list, uint32_t client)
         at = at->next;
         if (client != UINT32_MAX && program->operation->client != client)
             continue;
+        interrupted(program);
         left(program, 0);
         dfs_list_remove(&program->link);
         dfs_free(program->bytes);

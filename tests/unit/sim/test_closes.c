@@ -40,6 +40,23 @@ static const char *read_at(dfs_time_ns opened_at, const char *text)
                            text == NULL ? 0 : strlen(text), opened_at, &why);
 }
 
+static void a_shared_file_is_judged_between_its_writers(void **state)
+{
+    (void)state;
+    sim_closes_share(&closes, "f");
+    sim_closes_writes(&closes, "f", 0, true, 5);
+    assert_null(read_at(8, "o"));
+    closed(1, "one", 10, 20, DFS_OK);
+    sim_closes_writes(&closes, "f", 0, false, 20);
+    assert_null(read_at(15, "o"));
+    assert_string_equal(read_at(25, "o"), "close_to_open");
+    sim_closes_writes(&closes, "f", 0, true, 30);
+    sim_closes_writes(&closes, "f", 2, true, 31);
+    sim_closes_writes(&closes, "f", 0, false, 40);
+    sim_closes_writes(&closes, "f", 2, false, 41);
+    assert_null(read_at(50, "a mixture"));
+}
+
 static void a_reader_sees_no_version_that_was_replaced_before(void **state)
 {
     (void)state;
@@ -105,6 +122,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_reader_sees_no_version_that_was_replaced_before, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_shared_file_is_judged_between_its_writers, setup, teardown),
         cmocka_unit_test_setup_teardown(of_two_that_close_at_once_either_is_right, setup, teardown),
         cmocka_unit_test_setup_teardown(what_was_closed_is_there_and_what_was_refused_is_not, setup, teardown),
         cmocka_unit_test_setup_teardown(each_line_of_a_log_is_there_once, setup, teardown),
