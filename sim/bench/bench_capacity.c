@@ -95,6 +95,9 @@ static void fill_scenario(const struct sim_capacity *capacity, struct sim_scenar
     scenario->cluster.data = capacity->data;
     scenario->cluster.clients = CLIENTS;
     scenario->cluster.zones = capacity->zones;
+    /* The small blocks stand for large ones. */
+    scenario->cluster.block_files = true;
+    scenario->cluster.bounds.meta_coded_bytes = BLOCK_BYTES;
     settings->scrypt_n = 16;
     settings->token_lifetime_ns = S(24 * 3600);
     settings->block_min_bytes = BLOCK_BYTES;

@@ -309,7 +309,7 @@ char *sim_costs_text(size_t *ret_count)
     struct text text = {0};
 
     say(&text,
-        "# Operation costs. Network: 1 ms, 1 Gbps. Disks: 0.1 ms (1 ms per sync), 200 MB/s. Block size: 250 KB.\n");
+        "# Operation costs. Network: 1 ms, 1 Gbps. Disks: 0.1 ms (1 ms per sync), 200 MB/s. Block size: 500 KB.\n");
     say(&text,
         "# Messages and bytes sent; only the last case includes heartbeats. To update: dfs-sim costs --update\n");
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++)

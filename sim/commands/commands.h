@@ -87,7 +87,7 @@
 #define SIM_OPTION_PACKS(at) \
     { \
         .name = "packs", .type = SIM_OPTION_FLAG, .offset = (at), \
-        .help = "the swarm generates only clusters that pack small blocks, with tiny logs" \
+        .help = "the swarm generates only clusters that pack small blocks" \
     }
 
 #define SIM_OPTION_MOUNTS(at) \

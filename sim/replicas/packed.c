@@ -381,6 +381,22 @@ void sim_store_each(const struct sim_disk *disk, bool (*each)(void *arg, const c
     }
 }
 
+uint64_t sim_store_used_bytes(const struct sim_disk *disk)
+{
+    const struct view *view = view_of(disk, SIM_NOW);
+    const struct sim_file *reserve = sim_disk_find(disk, SIM_NOW, DATA_RESERVE_NAME);
+    uint64_t bytes = sim_disk_usage(disk).used_bytes;
+    uint64_t file_bytes = reserve != NULL ? sim_disk_charge(disk, sim_file_bytes(reserve, SIM_NOW)) : 0;
+
+    if (view == NULL)
+        return bytes;
+    for (size_t i = 0; i < view->count; i++)
+        bytes += data_record_bytes(view->live[i]->entry.length_bytes);
+    for (const struct container *at = view->containers; at != NULL; at = at->next)
+        file_bytes += sim_disk_charge(disk, sim_file_bytes(at->file, SIM_NOW));
+    return bytes > file_bytes ? bytes - file_bytes : 0;
+}
+
 bool sim_store_flip(struct sim_disk *disk, const char *name, uint64_t offset, unsigned bit)
 {
     const struct view *view = view_of(disk, SIM_NOW);

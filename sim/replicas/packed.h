@@ -17,6 +17,9 @@ void sim_store_each(const struct sim_disk *disk, bool (*each)(void *arg, const c
                     void *arg);
 bool sim_store_flip(struct sim_disk *disk, const char *name, uint64_t offset, unsigned bit);
 
+/* The disk's used bytes, without the unused parts of logs and packs, and without their reserve. */
+uint64_t sim_store_used_bytes(const struct sim_disk *disk);
+
 /* The packed blocks in SIM_NOW. */
 size_t sim_packed_count(const struct sim_disk *disk);
 void sim_packed_name(const struct sim_disk *disk, size_t index, char ret_name[DFS_FILE_NAME_BYTES_MAX]);

@@ -2,6 +2,7 @@
 
 #include "sim/nemesis/serving.h"
 #include "sim/replicas/copies.h"
+#include "sim/replicas/packed.h"
 
 static double magnitude(double value)
 {
@@ -23,7 +24,7 @@ struct sim_imbalance sim_balance_measure(struct sim_run *run)
             continue;
         const struct sim_disk_usage usage = sim_disk_usage(cluster->data[i].disk);
 
-        used_bytes += (double)usage.used_bytes;
+        used_bytes += (double)sim_store_used_bytes(cluster->data[i].disk);
         capacity_bytes += (double)usage.capacity_bytes;
     }
     for (uint32_t i = 0; i < cluster->options.data && used_bytes > 0; i++) {
@@ -31,7 +32,7 @@ struct sim_imbalance sim_balance_measure(struct sim_run *run)
             continue;
         const struct sim_disk_usage usage = sim_disk_usage(cluster->data[i].disk);
         const double share_bytes = used_bytes * (double)usage.capacity_bytes / capacity_bytes;
-        const double deviation = (double)usage.used_bytes / share_bytes - 1;
+        const double deviation = (double)sim_store_used_bytes(cluster->data[i].disk) / share_bytes - 1;
 
         if (!worst.is_measured || magnitude(deviation) > magnitude(worst.deviation))
             worst = (struct sim_imbalance){.data = i, .deviation = deviation, .is_measured = true};

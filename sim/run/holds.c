@@ -344,7 +344,7 @@ static void file_record(struct build *build, uint64_t number, const struct dfs_i
         .even = 1,
         .blocks = build->plan.blocks,
         .copies_wanted = (uint8_t)build->plan.replication,
-        .ack = settings->ack == DFS_SETTING_ACK_QUORUM ? DFS_ACK_QUORUM : DFS_ACK_ALL,
+        .ack = (uint8_t)build->run->cluster->meta.config.meta.ack,
         .durability = settings->durability == DFS_SETTING_DURABILITY_ASYNC ? DFS_DURABILITY_ASYNC : DFS_DURABILITY_SYNC,
     };
 

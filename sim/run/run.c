@@ -414,6 +414,7 @@ static struct sim_cluster_options cluster_options(const struct sim_scenario *sce
     };
 
     sim_settings_scale(&options.settings, scenario->cluster.scale);
+    options.bounds.meta_coded_bytes = sim_scaled(options.bounds.meta_coded_bytes, scenario->cluster.scale);
     options.s3_limits = sim_s3_limits(scenario, &options.settings);
     return options;
 }

@@ -1,6 +1,7 @@
 /* "cluster": {"holds": {...}}: files that are there at time 0. */
 #include "sim/scenario/scenario_internal.h"
 
+#include "core/base/minmax.h"
 #include "core/base/list.h"
 #include "core/wire/grant.h"
 #include "net_sim/prf.h"
@@ -147,12 +148,16 @@ struct sim_holds_plan sim_holds_plan(const struct sim_scenario *scenario, size_t
         data = (uint64_t)((sim_u128)capacity_of_all(scenario) / (uint64_t)cluster->scale *
                           (uint64_t)cluster->holds.full_ppb / SIM_PPB_ONE / (uint64_t)cluster->replication);
     const uint64_t block = at_scale(cluster, group.block_bytes);
+    /* The leader does not spread a file so far that its blocks are too small for erasure coding. */
+    const int64_t spread_bytes =
+        (int64_t)dfs_min(dfs_max((uint64_t)cluster->bounds.meta_coded_bytes, (uint64_t)settings->block_min_bytes),
+                         (uint64_t)settings->block_max_bytes);
 
     return (struct sim_holds_plan){
         .files = group.files > 0 ? (uint64_t)group.files : (data + file / 2) / file,
         .file_bytes = file,
         .blocks = block != 0 ? (uint32_t)((file + block - 1) / block)
-                             : dfs_blocks_count(file, (uint32_t)at_scale(cluster, settings->block_min_bytes),
+                             : dfs_blocks_count(file, (uint32_t)at_scale(cluster, spread_bytes),
                                                 (uint32_t)at_scale(cluster, settings->block_max_bytes),
                                                 (uint32_t)settings->blocks_spread, 0),
         .replication = (uint32_t)(group.replication > 0 ? group.replication : cluster->replication),

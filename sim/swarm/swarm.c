@@ -70,10 +70,15 @@
 #define AIMED_PERCENT 50
 
 /* Some incidents then need another `ack`, and some seeds are upgrades. That leaves over half with the default. */
-#define DEFAULT_PERCENT 78
+#define DEFAULT_PERCENT 86
 
 /* Of the other seeds, for each choice. */
 #define CHOICE_PERCENT 60
+
+#define RECOMMENDED_PERCENT 10
+
+/* The leader cuts no file into blocks below `meta_coded_bytes`, so most files of the other seeds have one block. */
+#define SMALL_BLOCKS_PERCENT 85
 
 /* The other seeds have three. Some incidents then need a single metadata server. */
 #define ONE_METADATA_PERCENT 26
@@ -169,6 +174,8 @@ static void cluster(struct swarm *swarm)
     if (chance(swarm, DRAW_SEALED, 0, SEALED_PERCENT))
         settings->data_transport = DFS_SETTING_DATA_TRANSPORT_SEALED;
     sim_swarm_bounds(swarm, "", BOUND_ONE_IN);
+    if (chance(swarm, DRAW_CLUSTER, 5, SMALL_BLOCKS_PERCENT))
+        words->bounds.meta_coded_bytes = settings->block_min_bytes;
     raise_to(&words->bounds.data_changes_kept, CHANGES_FEW);
     raise_to(&words->bounds.meta_upload_vain, PLACEMENTS_FEW);
     words->replication = between(swarm, DRAW_CLUSTER, 3, 2, 3);
@@ -189,10 +196,11 @@ static void cluster(struct swarm *swarm)
 /* The alternatives to the defaults that an administrator can choose. */
 static void choices(const struct swarm *swarm)
 {
-    enum { PRIVATE = 2, SOFT, ACK, ACK_WORD, KEEP, BLOCK_FILES };
+    enum { PRIVATE = 2, SOFT, ACK, ACK_WORD, KEEP, BLOCK_FILES, WARN, RECOMMENDED };
     struct sim_cluster_words *words = &swarm->scenario->cluster;
 
     words->settings.ack = DFS_SETTING_ACK_AVAILABLE;
+    words->recommended = chance(swarm, DRAW_CHOICES, RECOMMENDED, RECOMMENDED_PERCENT);
     if (swarm->is_default)
         return;
     if (chance(swarm, DRAW_CHOICES, PRIVATE, CHOICE_PERCENT)) {
@@ -203,6 +211,7 @@ static void choices(const struct swarm *swarm)
         words->settings.ack = (int)between(swarm, DRAW_CHOICES, ACK_WORD, DFS_SETTING_ACK_ALL, DFS_SETTING_ACK_QUORUM);
     words->mount.hard = !chance(swarm, DRAW_CHOICES, SOFT, CHOICE_PERCENT);
     words->settings.trash_when_full = !chance(swarm, DRAW_CHOICES, KEEP, CHOICE_PERCENT);
+    words->settings.risky_copies = !chance(swarm, DRAW_CHOICES, WARN, CHOICE_PERCENT);
     words->block_files = chance(swarm, DRAW_CHOICES, BLOCK_FILES, CHOICE_PERCENT);
 }
 

@@ -154,6 +154,10 @@ void sim_swarm_metadata(const struct swarm *drawn);
  * repaired. */
 bool sim_swarm_may_have_troubles(const struct sim_scenario *scenario);
 
+/* For a fault that delays repair. With `ack available`, the seed's other faults could then destroy the few replicas of
+ * a new block. */
+void sim_swarm_allow_for_late_repair(struct sim_scenario *scenario);
+
 /* swarm_rows.c: draws the keys of a table for which it has a range. `number` tells the object from others. */
 void sim_swarm_rows(const struct swarm *swarm, const struct dfs_keytable *table, uint64_t number, void *base);
 

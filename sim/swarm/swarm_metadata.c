@@ -17,12 +17,34 @@ static struct sim_fault *fault(struct swarm *swarm, enum sim_fault_kind kind, ui
                            MS(1) * between(swarm, DRAW_METADATA, number + 1, 100, longest_ms));
 }
 
+static bool may_destroy_replicas(const struct sim_scenario *scenario, const struct sim_fault *fault)
+{
+    static const enum sim_fault_kind of_disks[] = {
+        SIM_FAULT_BIT_ROT,        SIM_FAULT_START_ON,   SIM_FAULT_DISK_VANISH, SIM_FAULT_DISK_STALE,
+        SIM_FAULT_DISK_MISDIRECT, SIM_FAULT_DISK_ERROR, SIM_FAULT_SYNC_ERROR,  SIM_FAULT_RANDOM};
+
+    for (size_t i = 0; i < COUNT_OF(of_disks); i++) {
+        if (fault->kind == of_disks[i])
+            return true;
+    }
+    const bool lasts = fault->for_ns == 0 || fault->at_ns + fault->for_ns >= scenario->duration_ns;
+
+    return lasts && fault->kind < SIM_FAULT_CLOCK;
+}
+
+void sim_swarm_allow_for_late_repair(struct sim_scenario *scenario)
+{
+    for (size_t i = 0; i < scenario->faults_count; i++) {
+        if (may_destroy_replicas(scenario, &scenario->faults[i]))
+            scenario->cluster.settings.ack = DFS_SETTING_ACK_ALL;
+    }
+}
+
 static void journal_trouble(struct swarm *swarm)
 {
     struct sim_fault *made = fault(swarm, SIM_FAULT_JOURNAL, 10, 4000);
 
-    /* Repair waits for the journal. Meanwhile faults that a seed may have could take a quorum. */
-    swarm->scenario->cluster.settings.ack = DFS_SETTING_ACK_ALL;
+    sim_swarm_allow_for_late_repair(swarm->scenario);
     made->journal = (int)between(swarm, DRAW_METADATA, 12, 0, SIM_JOURNAL_PUT_BACK - 1);
     if (made->journal >= SIM_JOURNAL_LOST_OPERATIONS)
         made->ppb = between(swarm, DRAW_METADATA, 13, 5, 60) * 10000000;

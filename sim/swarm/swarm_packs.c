@@ -4,10 +4,11 @@
 
 #define POWER_CUTS_PERCENT 8
 #define ERASES_PERCENT 30
+#define TINY_LOGS_PERCENT 90
 #define LOG_BYTES_MIN 16384
 
 /* Numbers within DRAW_PACKS. Those of the cuts are multiples of CUT, plus an offset. */
-enum { WANTED, LOG, CUTS, TRASH, RATE, ERASES, ERASE_CUT, ERASE_TORN, CUT = 10 };
+enum { WANTED, TINY, LOG, CUTS, TRASH, RATE, ERASES, ERASE_CUT, ERASE_TORN, CUT = 10 };
 
 /* With small blocks, most of these operations belong to a wrap or a rewrite. */
 static void add_cut(struct swarm *swarm, uint64_t number)
@@ -71,6 +72,6 @@ void sim_swarm_packs(struct swarm *swarm)
 {
     struct sim_cluster_words *cluster = &swarm->scenario->cluster;
 
-    if (!cluster->block_files)
+    if (chance(swarm, DRAW_PACKS, TINY, TINY_LOGS_PERCENT))
         cluster->bounds.data_log_bytes = LOG_BYTES_MIN << between(swarm, DRAW_PACKS, LOG, 0, 3);
 }

@@ -8,7 +8,7 @@
  * its faults. */
 bool sim_swarm_power_cuts(struct swarm *swarm);
 
-/* Gives every seed with packs tiny logs. Call it last. */
+/* Gives most seeds tiny logs. Call it last. */
 void sim_swarm_packs(struct swarm *swarm);
 
 #endif

@@ -148,8 +148,7 @@ void sim_swarm_stream(struct swarm *swarm)
         return;
     struct incident incident = {swarm, MS(between(swarm, DRAW_STREAM, WHEN, 3000, scenario->duration_ns / MS(2))), 0};
 
-    /* Repair waits for the journal, and meanwhile the seed's other faults could take a quorum. */
-    cluster->settings.ack = DFS_SETTING_ACK_ALL;
+    sim_swarm_allow_for_late_repair(scenario);
     if (sim_swarm_takes_incident(swarm, true))
         disk_rolled_back(&incident);
     else

@@ -983,6 +983,10 @@ static void check_all(struct sim_run *run, void *state)
         note_losses(calls, directory);
         if (is_complete(calls, directory))
             check_directory(run, directory);
+        else if (run->scenario->cluster.mount.hard && run->unread_count > 0) /* the audit has judged that loss */
+            SIM_UNCHECKED(run, "calls",
+                          "the calls in \"%s\" were not checked, because a hard mount waits for a lost file",
+                          directory->path);
         else if (run->settled) /* otherwise the run is stuck already */
             sim_run_verdict(run, SIM_STUCK, "the files in \"%s\" could not be read back", directory->path);
     }

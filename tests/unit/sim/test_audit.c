@@ -100,6 +100,11 @@ static void intact_files_are_read_back(void **state)
     assert_int_equal(wrong, 0);
 }
 
+static bool is_read_on_a_mount(const struct writer *writer)
+{
+    return strstr(writer->workload, "put") == NULL && strstr(writer->workload, "append") == NULL;
+}
+
 static void lost_files_fail_the_run_unless_expected(void **state)
 {
     static const struct {
@@ -120,9 +125,12 @@ static void lost_files_fail_the_run_unless_expected(void **state)
                        writer->files);
         for (size_t i = 0; i < COUNT(losses); i++) {
             const char *faults = losses[i].faults;
+            /* A hard mount waits for servers that are down. */
+            const bool waits = strstr(faults, "'crash'") != NULL && is_read_on_a_mount(writer);
+            const enum dfs_status status = waits ? DFS_TIMEOUT : losses[i].status;
 
-            wrong += differs(writer, faults, "", (struct outcome){SIM_FAIL, 0, writer->files, losses[i].status});
-            wrong += differs(writer, faults, expect, (struct outcome){SIM_PASS, 0, writer->files, losses[i].status});
+            wrong += differs(writer, faults, "", (struct outcome){SIM_FAIL, 0, writer->files, status});
+            wrong += differs(writer, faults, expect, (struct outcome){SIM_PASS, 0, writer->files, status});
         }
     }
     assert_int_equal(wrong, 0);

@@ -64,11 +64,11 @@ static uint64_t figure(const char *name, const char *label)
 static void counted_messages_match_the_protocol(void **state)
 {
     (void)state;
-    assert_int_equal(figure("PUT of 1 MB, 1 replica", " BLOCK_WRITTEN "), 4);
-    assert_int_equal(figure("PUT of 1 MB, 3 replicas", " BLOCK_WRITTEN "), 12);
-    assert_int_equal(figure("PUT of 1 MB, 5 replicas", " BLOCK_WRITTEN "), 20);
-    assert_int_equal(figure("PUT of 1 MB, 3 replicas", "disk of data  publish"), 12);
-    assert_int_equal(figure("GET of 1 MB, 3 replicas", " BLOCK_READ "), 4);
+    assert_int_equal(figure("PUT of 1 MB, 1 replica", " BLOCK_WRITTEN "), 2);
+    assert_int_equal(figure("PUT of 1 MB, 3 replicas", " BLOCK_WRITTEN "), 6);
+    assert_int_equal(figure("PUT of 1 MB, 5 replicas", " BLOCK_WRITTEN "), 10);
+    assert_int_equal(figure("PUT of 1 MB, 3 replicas", "disk of data  publish"), 6);
+    assert_int_equal(figure("GET of 1 MB, 3 replicas", " BLOCK_READ "), 2);
     assert_true(figure("eviction", "virtual time") > 1500000 && figure("eviction", "virtual time") < 3000000);
     assert_int_equal(figure("a minute", " HEARTBEAT "), 5 * 60);
     assert_int_equal(figure("a minute", " HEARTBEAT_ACK "), 5 * 60);

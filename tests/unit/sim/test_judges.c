@@ -97,6 +97,7 @@ struct row {
 };
 
 #define MIX "{'from':'1s','to':'19s','rate':5,'paths':3,'size':'1KB','mix':{'put':1,'get':1}}"
+#define SOFT ",'mount':{'hard':false}"
 #define HELD ",'holds':{'files':20,'file':'10KB'}"
 #define ALLOW_LOSS ",{'lost':{'at_most':100}}"
 #define MIRROR ",'mirror':{'directory':'d','interval':'2s'}"
@@ -190,6 +191,7 @@ static const struct row rows[] = {
      PUT,
      LIST(DESTROY),
      NULL,
+     SOFT,
      .workload = "{'at':'15s','client':'c2','read':'f','id':'x'}"},
     {.expect = "{'repairs':{'at_most':0}}",
      "expected at most 0",
@@ -392,7 +394,7 @@ static void read_row(const struct row *row, struct sim_scenario *scenario)
     char text[TEXT_BYTES];
 
     (void)snprintf(text, sizeof text,
-                   "{'dfs_scenario':1,'cluster':{'data':4,'clients':2%s},'workload':[%s],\n'expect':[%s]%s}", "",
+                   "{'dfs_scenario':1,'cluster':{'data':4,'clients':2},'workload':[%s],\n'expect':[%s]%s}",
                    STEP("1s", "'put':'f','id':'x'"), row->expect, has_mirror ? MIRROR : "");
     read_text(text, "f", scenario);
 }
@@ -556,7 +558,8 @@ static void a_result_says_what_was_not_checked(void **state)
     shows(FINAL("", "'expect':[{'never_evicted':'c1'}],'script':['client a; a GET path=f']"), SIM_FAIL, "NOT_FOUND");
     shows(FINAL("", "'settle':'5s','expect':[{'event':'evicted','to':'1h','at_most':0}]"), SIM_PASS, "\"window\":");
     shows(FINAL("", "'workload':[" WRITE(CALLS("write 0 8; close")) "]"), SIM_VACUOUS, "all calls of step 0");
-    shows(FINAL("", "'operator':{'snapshots':'100ms'},'workload':[]"), SIM_PASS, "took no snapshot");
+    shows(FINAL("", "'operator':{'snapshots':'100ms'},'workload':[],'faults':[{'at':'0s','crash':'meta','for':'5s'}]"),
+          SIM_PASS, "took no snapshot");
     shows(FINAL("", "'s3':{'remove_key':'10m'}"), SIM_PASS, "no access key was removed");
     shows(FINAL("", "'s3':{'within':'1ns','exchanges':32}"), SIM_PASS, "no request was held to");
 #undef MANY
@@ -617,8 +620,8 @@ static void a_pass_hides_no_doubt(void **state)
     (void)state;
     shows(SCENARIO("", PUT_F THEN("'mkdir':'d'"), ROLL_BACK, ""), SIM_PASS, "\"rollback\":");
     shows(SCENARIO("", STEP("0s", "'mkdir':'d'"), ROLL_BACK, VERIFIED), SIM_PASS, "\"unchecked\":{}");
-    shows(SCENARIO(BEHIND, WRITE("'untar':'t'"), "{'at':'3020ms','disk_full':'data'}", VERIFIED), SIM_FAIL,
-          "not confirmed 3 changes");
+    shows(SCENARIO(BEHIND ",'block_files':true", WRITE("'untar':'t'"), "{'at':'3020ms','disk_full':'data'}", VERIFIED),
+          SIM_FAIL, "not confirmed 3 changes");
     shows(SCENARIO(BEHIND, WRITE("'untar':'t'"), "{'at':'3020ms','crash':'data','for':'9s'},{'at':'5s','crash':'c1'}",
                    VERIFIED),
           SIM_FAIL, "not confirmed 3 changes");

@@ -260,7 +260,7 @@ static void a_secondary_auth_server_outlasts_its_limit_only_if_promoted(void **s
 }
 
 #define STALLS(expectation) \
-    "'duration':'30s','cluster':{'data':4,'config':{'repair_grace':'1s'}}," \
+    "'duration':'30s','cluster':{'data':4,'config':{'repair_grace':'1s','ack':'all'}}," \
     "'workload':[{'at':'1s','repeat':'1s','put':'{n}'}]," \
     "'faults':[{'at':'7.5s','crash':'meta','for':'4s'},{'at':'20.5s','crash':'d1'}],'expect':[{" expectation "}]"
 
@@ -296,7 +296,7 @@ static void an_expectation_reports_the_refusals_in_its_window(void **state)
 static void the_summary_omits_dead_disks_and_counts_files_of_mounts(void **state)
 {
     (void)state;
-    run("'duration':'10s','cluster':{'data':4,'capacity':'1GB'},'faults':[{'at':'1s','crash':'d2'}],"
+    run("'duration':'10s','cluster':{'data':4,'capacity':'1GB','block_files':true},'faults':[{'at':'1s','crash':'d2'}],"
         "'workload':[{'at':'5s','put':'a','size':'20MB'},{'at':'5s','edit':'b','size':'1KB'}]",
         SIM_PASS);
     reports("disks        2 % (");

@@ -520,7 +520,7 @@ static void each_kind_of_fault_takes_effect_and_ends(void **state)
         "{\"at\":\"3s\",\"stall\":[\"meta\",\"d1\"],\"for\":\"1s\"}",
         "{\"at\":\"3s\",\"half_open\":[\"d1\",\"meta\"]}",
         "{\"at\":\"2s\",\"clock\":{\"host\":\"d1\",\"offset\":\"-1h\",\"drift_ppm\":100},\"for\":\"2s\"}",
-        "{\"at\":\"2s\",\"disk_full\":\"d1\",\"for\":\"1s\"}",
+        "{\"at\":\"0s\",\"disk_full\":\"d1\",\"for\":\"3s\"}", /* before the logs are allocated */
         "{\"at\":\"2s\",\"disk_slow\":{\"host\":\"d1\",\"factor\":5},\"for\":\"1s\"}",
         "{\"at\":\"500ms\",\"disk_error\":{\"host\":\"data\",\"operation\":\"create\",\"count\":1},\"for\":\"7s\"}",
         "{\"at\":\"500ms\",\"sync_error\":{\"host\":\"data\",\"count\":1},\"for\":\"7s\"}",

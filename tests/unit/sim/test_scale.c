@@ -44,7 +44,7 @@ static const struct story {
     {"uplink", "\"zones\":2,\"uplink\":\"5MB/s\",\"config\":{" SMALL_BLOCKS "}", ONE_PUT},
     {"bandwidth of a host", "\"hosts\":[{\"host\":\"c1\",\"bandwidth\":\"5MB/s\"}]", ONE_PUT},
     {"throughput", HOLDS, ONE_DRAINED ",\"disk\":{\"throughput\":\"5MB/s\"}"},
-    {"capacity", "\"capacity\":\"7MB\"", MANY_PUTS},
+    {"capacity", "\"capacity\":\"7MB\",\"block_files\":true", MANY_PUTS},
     {"stage of a mount", "\"mounts\":1,\"mount\":{\"stage\":\"100KB\"}", MANY_EDITS},
     {"memory of a mount", "\"mounts\":1,\"mount\":{\"memory\":\"100KB\"}", MANY_EDITS},
 };

@@ -30,6 +30,7 @@ static const char busy[] = DAY(
     "{\"at\":\"21s\",\"client\":\"c1\",\"list\":\"\"}],"
     "\"faults\":[{\"at\":\"5s\",\"crash\":\"d1\"},{\"at\":\"8s\",\"leave\":\"d2\",\"for\":\"4s\"},{\"at\":\"13s\",\"crash\":\"meta\",\"for\":\"1s\"},"
     "{\"at\":\"16s\",\"pause\":\"d3\",\"for\":\"3s\"},{\"at\":\"19s\",\"crash\":[\"d4\",\"d5\"],\"for\":\"3s\"}]");
+static const char plain_files[] = DAY("", "\"workload\":[{\"at\":\"1s\",\"put\":\"a\",\"size\":\"4MB\"}]");
 static const char missing_at_the_start[] =
     DAY("", "\"workload\":[" WORK
             "],\"faults\":[{\"at\":\"5s\",\"crash\":[\"meta\",\"d1\"]},{\"at\":\"6s\",\"restart\":\"meta\"}]");
@@ -59,9 +60,9 @@ static const struct {
     {"maintenance", "1s", busy},
     {"ring_weight_unit", "16", busy},
     {"ack", "quorum", busy},
-    {"block_min", "20KB", busy},
+    {"block_min", "2MB", plain_files},
     {"block_max", "50KB", busy},
-    {"blocks_spread", "8", busy},
+    {"blocks_spread", "8", plain_files},
     {"frame", "32KiB", busy},
     {"upload_lease", "2s", busy},
     {"trash_keep", "1s", busy},

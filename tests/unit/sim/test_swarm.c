@@ -321,7 +321,7 @@ static void internal_limits_go_down_to_their_minimum(void **state)
         if (row->max > 1000 && seen[i].most < row->max / 4)
             fail_msg("%s is never drawn above %lld", row->name, (long long)seen[i].most);
     }
-    assert_in_range(turned, SEEDS * 3, SEEDS * 11); /* a few in each seed */
+    assert_in_range(turned, SEEDS * 3, SEEDS * 12); /* a few in each seed */
 }
 
 static bool is_retired(const struct sim_scenario *scenario, struct sim_host_ref host)
@@ -381,7 +381,7 @@ static void half_are_aimed_and_many_have_standbys(void **state)
         sim_scenario_close(&scenario);
     }
     assert_in_range(aimed, 450, 550);
-    assert_in_range(with_standbys, 480, 580);
+    assert_in_range(with_standbys, 650, 750);
 }
 
 /* Sealed files are not the rule, and some of them stand beside plain ones that the cluster holds from the beginning. */
