@@ -53,9 +53,7 @@ bool csi_volume_limit(struct csi_call *call, const struct csi_volume *volume, co
     const bool is_huge = ckd_mul(&product, volume->size_bytes, volume->record.number);
     const enum dfs_status status = dfs_set_trash_quota(dfs, path, is_huge ? DFS_UNLIMITED : product / 100, &fault);
 
-    if (status == DFS_REFUSED)
-        dfs_log(DFS_LOG_WARNING, "trash", "the trash of %s has no limit: %s", volume->id.text, fault.words);
-    return csi_step(call, status, DFS_REFUSED, &fault) &&
+    return csi_step(call, status, DFS_OK, &fault) &&
            csi_step(call, dfs_set_quota(dfs, DFS_OF_PATH, path, volume->size_bytes, DFS_UNCHANGED, &fault), DFS_OK,
                     &fault);
 }
@@ -105,7 +103,7 @@ static bool lift_trash_limit(struct csi_call *call, const struct csi_id *id)
     struct dfs_fault fault;
 
     return csi_step(call, dfs_set_trash_quota(call->config->dfs, csi_volume_data(call, id).text, DFS_UNLIMITED, &fault),
-                    DFS_REFUSED, &fault);
+                    DFS_OK, &fault);
 }
 
 /* A recovery finds this record in the trash. A quota that refuses it must not prevent the deletion. */

@@ -126,7 +126,7 @@ enum dfs_status {
     DFS_OLDER_JOURNAL,
     DFS_STORE_LOST,
     DFS_FENCED,
-    DFS_REFUSED, /* also: the metadata server is too old to support this operation */
+    DFS_REFUSED, /* also: the metadata servers must be upgraded for this operation */
 
     DFS_IO,      /* a local I/O error, or the local file changed during the upload */
     DFS_ABORTED, /* you cancelled the call or closed the connection */
@@ -248,7 +248,7 @@ struct dfs_entry {
     uint32_t blocks;
     bool is_folder;
 
-    /* The attributes are valid unless `entry` is 0. dfs_list, dfs_versions and older metadata servers omit them. */
+    /* The attributes are valid unless `entry` is 0. dfs_list and dfs_versions omit them. */
     uint32_t kind; /* enum dfs_kind. A FIFO or socket is an empty DFS_KIND_FILE with `special` set */
     uint32_t mode;
     uint32_t uid; /* DFS_NOBODY: unknown */
@@ -262,7 +262,7 @@ struct dfs_entry {
     uint32_t links;      /* number of names. 0: unknown, as after a download; so are hole_bytes and the flags */
     uint8_t special;     /* DFS_KIND_FIFO, DFS_KIND_SOCKET or 0 */
     bool has_xattrs;
-    bool has_extents;    /* clients without the feature "extents" cannot read this version */
+    bool has_extents;    /* this version consists of slices of blocks, or has holes */
     uint8_t reserved[1]; /* 0 in this version */
 };
 
@@ -301,7 +301,7 @@ typedef int64_t dfs_reader(void *ctx, void *bytes, size_t room);
 
 /*
  * Upload a file atomically. On success, it is complete and on stable storage. Otherwise the path is unchanged. If `how`
- * is NULL, the defaults apply. dfs_put_file keeps a sparse file sparse if the cluster has the feature "extents".
+ * is NULL, the defaults apply. dfs_put_file keeps a sparse file sparse.
  *
  * DFS_IO           the local file changed during the upload, or cannot be read. Nothing was stored.
  * DFS_UPLOAD_LOST  only for streams, which cannot be reread; see above.
@@ -321,8 +321,8 @@ enum dfs_status dfs_put_stream(struct dfs *dfs, dfs_reader *read, void *ctx, con
 
 /*
  * Copies a regular file atomically. The copy shares the blocks of the source, so no data moves, except that of blocks
- * that are less protected than new ones or used only in part. Without the feature "extents", all data moves. `how` is
- * as for an upload, with the source in the place of the local file. Properties are copied, but extended attributes
+ * that are less protected than new ones or used only in part. `how` is as for an upload, with the source in the place
+ * of the local file. Properties are copied, but extended attributes
  * are not. Without the source's ACL, the group keeps only its own rights.
  *
  * DFS_BAD_REQUEST  the source is a symbolic link, FIFO or socket.
@@ -413,7 +413,6 @@ struct dfs_file;
  * DFS_IS_A_FOLDER   the path is a directory.
  * DFS_NOT_A_FOLDER  a parent is not a directory.
  * DFS_BAD_REQUEST   the path is a symbolic link (open its target instead), a FIFO or a socket.
- * DFS_REFUSED       the metadata server is too old to support open files.
  */
 enum dfs_status dfs_open(struct dfs *dfs, const char *path, unsigned how, uint32_t mode, struct dfs_file **ret_file,
                          struct dfs_fault *ret_fault);
@@ -430,7 +429,7 @@ enum dfs_status dfs_write_at(struct dfs_file *file, const void *bytes, size_t co
 /* Truncates the file, or extends it with zeros. */
 enum dfs_status dfs_truncate(struct dfs_file *file, uint64_t size_bytes, struct dfs_fault *ret_fault);
 
-/* Replaces a range with zeros, which take no space if the cluster has the feature "extents". The size is unchanged. */
+/* Replaces a range with zeros, which take no space. The size is unchanged. */
 enum dfs_status dfs_punch_hole(struct dfs_file *file, uint64_t offset, uint64_t length, struct dfs_fault *ret_fault);
 
 /* Finds the first data or hole at or after `offset`, like lseek. Zeros may count as data, and the end of the file is a
@@ -490,9 +489,6 @@ enum dfs_status dfs_remove(struct dfs *dfs, const char *path, uint64_t if_versio
 enum dfs_status dfs_restore(struct dfs *dfs, const char *path, uint64_t version, struct dfs_fault *ret_fault);
 
 /* Directories, links and attributes -------------------------------------------------------------------------------- */
-
-/* With an older metadata server, dfs_read_folder returns entries without attributes, and all other functions in this
- * section fail with DFS_REFUSED. */
 
 /*
  * Returns one page of a directory's entries, in byte order. `path` "" is the root directory. Pass "" as `after` for the
@@ -562,7 +558,7 @@ enum dfs_status dfs_exchange(struct dfs *dfs, const char *path, const char *othe
  * Extended attributes of a regular file or a directory ("a/", as in dfs_stat). Unlike properties, they carry over to
  * new versions and hold arbitrary bytes. Names start with "user.". A file can have 32, with 4096 bytes in total.
  * ACLs are the attributes "system.posix_acl_access" and "system.posix_acl_default", as Linux encodes them; setting one
- * fails with DFS_REFUSED unless the cluster has the feature "acls", and with DFS_BAD_REQUEST if it is invalid.
+ * fails with DFS_REFUSED until all metadata servers run 0.7, and with DFS_BAD_REQUEST if it is invalid.
  *
  * dfs_get_xattr    copies the value and returns its length. With `room` 0, it only returns the length.
  * dfs_list_xattrs  does the same for all names, each of which ends in a NUL.
@@ -641,8 +637,8 @@ struct dfs_quota_page {
 /*
  * dfs_get_usage       takes constant time. The name "" means the root directory, or your own account.
  * dfs_set_quota       is for administrators. Each limit may be DFS_UNLIMITED or DFS_UNCHANGED.
- * dfs_set_link_quota  is the same for an account's hard links. Servers before 0.4 ignore it, as `max_links` then shows.
- * dfs_set_trash_quota is the same for a directory's trash, whose excess expires early. Servers before 0.5 ignore it.
+ * dfs_set_link_quota  is the same for an account's hard links.
+ * dfs_set_trash_quota is the same for a directory's trash, whose excess expires early.
  * dfs_list_quotas     lists the quotas that apply to you, or all for an administrator. Begin with `after` 0.
  *
  * For the asynchronous versions, `ret_usage` and `ret_page` must stay valid until `done` is called.
@@ -696,7 +692,6 @@ enum dfs_status dfs_set_replication(struct dfs *dfs, const char *path, unsigned 
  *
  * DFS_EXISTS           the name is taken, or the directory has a real entry named ".snapshots".
  * DFS_QUOTA_EXCEEDED   there are too many snapshots.
- * DFS_REFUSED          the cluster lacks the feature "snapshots".
  */
 enum dfs_status dfs_create_snapshot(struct dfs *dfs, const char *path, const char *name, uint64_t keep_ms,
                                     unsigned flags, struct dfs_fault *ret_fault);

@@ -158,23 +158,6 @@ static uint64_t put_start(struct lib_call *call, uint64_t bytes)
     return lib_call_start(call);
 }
 
-/* The cluster has no extents. */
-static bool put_holes_as_zeros(struct lib_call *call, const struct dfs_client_result **result)
-{
-    struct dfs_client_put *put = &call->argument.put;
-
-    if (!put->is_patch || (*result)->status != DFS_REFUSED ||
-        (put->exact != NULL && strstr((*result)->words, "sparse") == NULL)) /* or it refuses an ACL */
-        return false;
-    dfs_local_source_read_holes(dfs_real_local(call->dfs->real), call->local);
-    put->size_bytes = put->edit.least_bytes;
-    put->edit.least_bytes = 0;
-    put->is_patch = false;
-    put->patches_count = 0;
-    call->dfs->has_filled_holes = true;
-    return true;
-}
-
 /* Returns how many bytes of the file must be sent. */
 static uint64_t put_skip_holes(struct lib_call *call, uint64_t size_bytes)
 {
@@ -192,7 +175,6 @@ static uint64_t put_skip_holes(struct lib_call *call, uint64_t size_bytes)
     put->patches = call->request = patches;
     put->patches_count = (uint32_t)sparse->count;
     put->edit.least_bytes = size_bytes;
-    call->next = put_holes_as_zeros;
     return sparse->data_bytes;
 }
 

@@ -8,21 +8,6 @@
 
 /* Reading a folder --------------------------------------------------------------------------------------------------- */
 
-/* Older metadata lists what begins with "FOLDER/". */
-static bool list_instead(struct lib_call *call, const struct dfs_client_result **result)
-{
-    const size_t bytes = strlen(call->texts[0]) + 2;
-
-    if (call->code != DFS_CLIENT_READ_FOLDER || (*result)->status != DFS_REFUSED)
-        return false;
-    call->texts[2] = dfs_alloc(bytes);
-    (void)snprintf(call->texts[2], bytes, "%s%s", call->texts[0], bytes > 2 ? "/" : "");
-    call->code = DFS_CLIENT_LIST;
-    call->argument.list = (struct dfs_m_list){
-        .prefix = dfs_text_of(call->texts[2]), .after = dfs_text_of(call->texts[1]), .limit = DFS_LIST_PAGE_MAX};
-    return true;
-}
-
 uint64_t dfs_start_read_folder(struct dfs *dfs, const char *path, const char *after, dfs_done *done, void *done_ctx)
 {
     struct lib_call *call = lib_call_new(dfs, DFS_CLIENT_READ_FOLDER, path, after, done, done_ctx);
@@ -39,7 +24,6 @@ uint64_t dfs_start_read_folder(struct dfs *dfs, const char *path, const char *af
                         "cannot continue the listing: the path in `after` is not inside the listed directory");
     call->argument.read_folder =
         (struct dfs_m_read_folder){.path = dfs_text_of(folder), .after = dfs_text_of(name), .limit = DFS_LIST_PAGE_MAX};
-    call->next = list_instead;
     return lib_call_start(call);
 }
 

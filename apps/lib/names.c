@@ -13,19 +13,12 @@ char *dfs_unescape(char *path)
     return dfs_path_unescape(path);
 }
 
-/* A file and a folder may have the same path: then the file is meant. So after a folder was found, a file is looked for. Older metadata knows files only. */
+/* A file and a folder may have the same path: then the file is meant. So after a folder was found, a file is looked for. */
 static bool look_on(struct lib_call *call, const struct dfs_client_result **result)
 {
     static const struct dfs_client_result as_before = {.status = DFS_OK};
     struct dfs_m_look *look = &call->argument.look;
 
-    if (call->code != DFS_CLIENT_LOOK)
-        return false;
-    if ((*result)->status == DFS_REFUSED) {
-        call->code = DFS_CLIENT_STAT;
-        call->argument.stat = (struct dfs_m_stat){.path = dfs_text_of(call->texts[0])};
-        return true;
-    }
     if (look->kind == DFS_KIND_ANY && (*result)->status == DFS_OK && (*result)->item->kind == DFS_KIND_FOLDER) {
         call->result.entry = lib_result_entry(*result);
         look->kind = DFS_KIND_FILE;

@@ -73,7 +73,6 @@ static void on_defaults(struct mount_call *call, const struct dfs_files_result *
         return;
     }
     mount->is_posix = result->is_posix;
-    mount->has_acls = result->has_acls;
     mount->connect.step = MOUNT_CONNECT_HAS_DEFAULTS;
 }
 

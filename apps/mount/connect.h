@@ -1,4 +1,4 @@
-/* connect.h - the first requests of a mount: for its root directory, and for the cluster's features and mode. */
+/* connect.h - the first requests of a mount: for its root directory, and for the cluster's mode. */
 #ifndef DFS_APPS_MOUNT_CONNECT_H
 #define DFS_APPS_MOUNT_CONNECT_H
 

@@ -82,13 +82,6 @@ void mount_early_take(struct mount *mount, const void *request, size_t bytes)
     }
 }
 
-/* If the cluster decides, calls wait: an error could not be taken back if the mount turns out to be hard. */
-static bool is_soft(const struct mount_options *options)
-{
-    return options->outage == DFS_FILES_OUTAGE_BY_MODE ? options->has_mode && !options->is_posix
-                                                       : options->outage == DFS_FILES_OUTAGE_SOFT;
-}
-
 /* The kernel ignores attributes that it requested before it received others, so it would check the caller's permissions
  * against a placeholder. After ESTALE, it resolves the path again. */
 static bool is_overtaken(const struct mount *mount, const struct early_request *early)
@@ -107,7 +100,9 @@ static int error_of(const struct mount *mount, const struct early_request *early
         return dfs_errno(mount->connect.status) == EACCES ? EACCES : EIO;
     if (early->signalled_at != 0 && mount_is_being_killed(mount, (pid_t)early->header.pid, early->signalled_at))
         return EINTR;
-    return is_soft(mount->options) && dfs_real_mono() - early->arrived_at >= mount->connect.soft_timeout_ns ? EIO : 0;
+    const bool is_soft = mount->options->outage == DFS_FILES_OUTAGE_SOFT;
+
+    return is_soft && dfs_real_mono() - early->arrived_at >= mount->connect.soft_timeout_ns ? EIO : 0;
 }
 
 /* Returns false if it keeps waiting. */

@@ -1,7 +1,7 @@
 /*
  * early.h - requests that arrive before a mount with --bg has connected.
  *
- * No handler sees them until then, because their outcome depends on the cluster's features and mode. Nothing is open
+ * No handler sees them until then, because their outcome depends on the cluster's mode. Nothing is open
  * yet, so there is at most one for each waiting thread, and none has file data.
  */
 #ifndef DFS_APPS_MOUNT_EARLY_H

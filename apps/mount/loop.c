@@ -98,6 +98,18 @@ static int start(struct mount *mount)
     return rc;
 }
 
+/* FUSE does not negotiate extended attributes, but a kernel that offers ACLs passes them on. */
+static int check_kernel(const struct mount *mount)
+{
+    if (mount->has_acls)
+        return 0;
+    if (mount->options->needs_acls)
+        return fail(DFS_REFUSED, "--acl: this kernel's FUSE does not enforce ACLs; use Linux 4.9 or later");
+    if (mount->options->has_xattrs)
+        return fail(DFS_REFUSED, "--xattrs: this kernel's FUSE may lack extended attributes; use Linux 4.9 or later");
+    return 0;
+}
+
 /* Mounts, and waits for the kernel's first request. */
 static int attach(struct mount *mount, const struct mount_caller *caller)
 {
@@ -115,7 +127,7 @@ static int attach(struct mount *mount, const struct mount_caller *caller)
     mount_replace_listen(mount);
     while (mount->init.bytes == 0 && mount->phase != MOUNT_OVER)
         poll_once(mount);
-    return 0;
+    return check_kernel(mount);
 }
 
 static void report_ready(const struct mount_caller *caller, int code)
@@ -187,7 +199,7 @@ static void log_mode(const struct mount *mount)
 
     dfs_log(DFS_LOG_INFO, "mode", "%s, from %s%s%s", mount->is_posix ? "posix" : "private",
             mount->options->has_mode ? option : "the cluster's setting mount_mode",
-            mount->has_acls ? "; ACLs are enforced" : "",
+            mount->has_acls ? "; ACLs are enforced" : "; the kernel lacks ACLs, so modes omit what an ACL denies",
             dfs_files_writes_behind(mount->files) ? "; write-behind is on" : "");
 }
 

@@ -21,6 +21,7 @@ struct mount *mount_new(const struct mount_options *options, const char *place)
 
     mount->options = options;
     mount->place = place;
+    mount->has_acls = true;
     dfs_list_init(&mount->connect.early);
     mount_calls_init(mount);
     return mount;
@@ -87,7 +88,7 @@ static struct dfs_files_config config_of(struct mount *mount)
                                      .is_mount = true,
                                      .is_posix = options->is_posix,
                                      .adopts_mode = !options->has_mode,
-                                     .has_acls = options->has_acls,
+                                     .has_acls = mount->has_acls,
                                      .squashes_root = options->squashes_root,
                                      .has_writeback_cache = options->writeback,
                                      .commits_all_by_time = options->commits_all_by_time,
@@ -132,6 +133,10 @@ static dfs_time_ns step(void *ctx, const struct dfs_event *event)
         mount->device[0] != '\0') {
         mount_behind_flag_set(geteuid(), mount->device);
         mount->is_flagged = true;
+    }
+    if (mount->phase == MOUNT_SERVING && !mount->is_posix && dfs_files_is_posix(mount->files)) {
+        mount->is_posix = true;
+        dfs_log(DFS_LOG_INFO, "mode", "posix, from the cluster's setting mount_mode; the private mode has ended");
     }
     mount_stage_mark(&mount->stage, dfs_files_has_unconfirmed(mount->files));
     mount_predecessor_record(&mount->predecessor, dfs_files_session_to_record(mount->files), event->mono);

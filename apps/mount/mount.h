@@ -47,7 +47,7 @@ struct mount;
 
 /* In this order. A mount that never connects goes straight to the last. */
 enum mount_phase {
-    MOUNT_CONNECTING, /* the cluster's features and mode are unknown, so no call is served */
+    MOUNT_CONNECTING, /* the cluster's mode is unknown, so no call is served */
     MOUNT_SERVING,
     MOUNT_DRAINING, /* the kernel is asked for its modified pages */
     MOUNT_DRAINED,  /* it has queued them, and their WRITEs are arriving */
@@ -118,8 +118,9 @@ struct mount {
     const struct fuse_buf *request;        /* that request */
     const struct mount_lock_wait *resumed; /* if the machine already has its command */
 
-    bool is_posix;                    /* from the options or the cluster; final once it is serving */
-    bool has_acls;                    /* the same */
+    bool is_posix;                    /* from the options or the cluster, as last logged */
+    bool has_acls;                    /* the kernel enforces them; assumed until its first request */
+    bool shows_entries;               /* as the inode numbers of directories too, because a mount of 0.6 has begun so */
     struct dfs_files_attributes root; /* as last seen */
     uint64_t cluster_hash;            /* of its CA certificate; tells its inode numbers from another cluster's */
 

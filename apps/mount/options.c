@@ -35,7 +35,6 @@ enum {
     HARD,
     SOFT,
     KERNEL_BATCHING,
-    WRITEBACK,
     TIMED_COMMIT,
     WRITE_BEHIND,
     NO_WRITE_BEHIND,
@@ -74,15 +73,18 @@ static const struct dfs_option list[] = {
     [CACHE_SIZE] = {"cache-size", 0, "SIZE",
                     "size limit of the --cache directory, at least 2MiB; default: half of its free space"},
     [POSIX] = {"posix", 0, NULL,
-               "show new files and truncations to other hosts at once, and let open files\n"
-               "follow all changes; recommended wherever hosts share files"},
-    [NO_POSIX] = {"no-posix", 0, NULL, "do not use --posix, even if the cluster's setting mount_mode is posix"},
-    [HARD] = {"hard", 0, NULL, "let calls wait through outages of any length; the default with --posix"},
-    [SOFT] = {"soft", 0, NULL, "let calls fail after two minutes without progress; the default without --posix"},
+               "show new files and truncations to other hosts at once, and let open files follow\n"
+               "all changes; the default, unless the cluster's setting mount_mode is private"},
+    [NO_POSIX] = {"no-posix", 0, NULL,
+                  "use the private mode, in which other hosts see a file when it is closed or synced"},
+    [HARD] = {"hard", 0, NULL,
+              "let calls wait through outages of any length; the default, overrides an earlier --soft"},
+    [SOFT] = {"soft", 0, NULL,
+              "let calls fail after two minutes without progress;\n"
+              "programs that ignore the result of close can then lose their output"},
     [KERNEL_BATCHING] = {"kernel-batching", 0, NULL,
                          "let the kernel batch small writes; safe only if hosts never use the same file at once;\n"
                          "ignored in the posix mode"},
-    [WRITEBACK] = {"writeback", 0, NULL, "the same as --kernel-batching; unrelated to --write-behind"},
     [TIMED_COMMIT] = {"timed-commit", 0, "appends|all",
                       "which writes become visible to other hosts within 5 s\n"
                       "even if the file stays open; default: appends"},
@@ -93,12 +95,11 @@ static const struct dfs_option list[] = {
                          "do not use --write-behind, even if the cluster's setting write_behind is on"},
     [CACHED_NAMES] = {"cached-names", 0, "N",
                       "number of files and directories to cache, from 1000 to 2000000; default: 500000"},
-    [XATTRS] = {"xattrs", 0, NULL,
-                "support user.*, trusted.* and security.capability attributes; slows down small writes"},
-    [ACL] = {"acl", 0, NULL, "enforce POSIX ACLs; implies --xattrs; default: on if the cluster has the feature acls"},
+    [XATTRS] = {"xattrs", 0, NULL, "fail unless the kernel provides extended attributes, which are on by default"},
+    [ACL] = {"acl", 0, NULL, "fail unless the kernel enforces POSIX ACLs, which are on by default"},
     [ROOT_SQUASH] = {"root-squash", 0, NULL, "give root only the rights of the user nobody (65534), as NFS does"},
     [INODE32] = {"inode32", 0, NULL,
-                 "show inode numbers of 32 bits, for old 32-bit programs; two files may then share one"},
+                 "limit all inode numbers to 32 bits, for old 32-bit programs; two files may then share one"},
     [BG] = {"bg", 0, NULL, "mount even if the cluster is unreachable, and let programs wait for it; for use at boot"},
     [FOREGROUND] = {"foreground", 0, NULL, "stay in the foreground and log to standard error"},
     [KERNEL] = {"options", 'o', "LIST", "mount(8) options, such as ro,uid=1000,allow_other"},
@@ -242,9 +243,7 @@ static void add_word(struct dfs_conf_text *words, int at, const char *value)
 
 static int take_option(struct mount_options *options, int at, const char *value)
 {
-    if (at == KERNEL_BATCHING) /* a mount of 0.5 may replace this one, and knows only the older name */
-        at = WRITEBACK;
-    if (at < KERNEL && at != PROFILE && at != FOLDER && at != UID && at != GID && at != CACHE && at != WRITEBACK)
+    if (at < KERNEL && at != PROFILE && at != FOLDER && at != UID && at != GID && at != CACHE && at != KERNEL_BATCHING)
         add_word(&options->given, at, value);
     switch (at) {
     case PROFILE:
@@ -276,7 +275,7 @@ static int take_option(struct mount_options *options, int at, const char *value)
     case SOFT:
         options->outage = at == HARD ? DFS_FILES_OUTAGE_HARD : DFS_FILES_OUTAGE_SOFT;
         return -1;
-    case WRITEBACK:
+    case KERNEL_BATCHING:
         options->writeback = true;
         return -1;
     case TIMED_COMMIT:
@@ -292,7 +291,7 @@ static int take_option(struct mount_options *options, int at, const char *value)
         options->has_xattrs = true;
         return -1;
     case ACL:
-        options->has_acls = true;
+        options->needs_acls = true;
         return -1;
     case INODE32:
         options->has_small_inodes = true;
@@ -417,7 +416,8 @@ static int take_arguments(struct mount_options *options, const struct dfs_option
 void mount_options_drop_writeback(struct mount_options *options, const char *when)
 {
     if (options->writeback)
-        (void)fprintf(stderr, PROGRAM ": warning: ignoring --writeback, which would lose shared writes %s\n", when);
+        (void)fprintf(stderr, PROGRAM ": warning: ignoring --kernel-batching, which would lose shared writes %s\n",
+                      when);
     options->writeback = false;
 }
 
@@ -480,7 +480,7 @@ void mount_options_write(const struct mount_options *options, const char *place,
     for (size_t at = 0; at < options->given.count; at += strlen(options->given.bytes + at) + 1)
         dfs_conf_text_add(words, "%s%c", options->given.bytes + at, '\0');
     if (options->writeback)
-        add_word(words, WRITEBACK, "");
+        add_word(words, KERNEL_BATCHING, "");
     add_word(words, PROFILE, options->profile);
     dfs_conf_text_add(words, "-ouid=%lld,gid=%lld%s%c", (long long)options->uid, (long long)options->gid,
                       options->kernel.bytes != NULL ? options->kernel.bytes : "", '\0');

@@ -32,15 +32,15 @@ struct mount_options {
     bool replaces;
     bool has_mode; /* --posix or --no-posix; otherwise the cluster decides */
     bool is_posix;
-    bool writeback;
+    bool writeback; /* --kernel-batching */
     bool commits_all_by_time;
     bool writes_behind;
     bool declines_write_behind; /* it ignores the cluster's setting */
     uint32_t cached_names;      /* 0: the default */
-    bool has_xattrs;
+    bool has_xattrs;            /* --xattrs: mounting fails without them */
     bool squashes_root;
     bool has_small_inodes;
-    bool has_acls;
+    bool needs_acls; /* the same for --acl */
     bool no_atime;
     bool remounts;
     bool only_checks;            /* mount(8) --fake */
@@ -52,7 +52,7 @@ struct mount_options {
 int mount_options_read(struct mount_options *options, int argc, char **argv);
 void mount_options_close(struct mount_options *options);
 
-/* Turns --writeback off, with a warning that ends with `when`. The posix mode cannot keep its guarantees with it. */
+/* Turns --kernel-batching off, with a warning that ends with `when`. The posix mode cannot keep its guarantees with it. */
 void mount_options_drop_writeback(struct mount_options *options, const char *when);
 
 /* Adds a command line that yields these options regardless of the environment. A NUL follows each word. */

@@ -85,12 +85,12 @@ struct dfs_files *dfs_files_new(const struct dfs_files_config *config, const str
         files->config.bounds = DFS_FILES_BOUNDS;
     env->rng->random(env->ctx, DFS_RNG_ID, &files->seed, sizeof files->seed);
     client.kept_bytes = config->memory_bytes + KEPT_SLACK_BYTES;
-    client.least_version = dfs_files_names_entries(files) ? DFS_SINCE_SESSIONS : 0;
     client.plan_blocks = files->config.bounds.plans;
     client.is_long_lived = dfs_files_runs_always(files);
     dfs_client_clock_init(&files->clock);
     dfs_client_timer_init(&files->closing_timer, &files->clock, on_closing_timer);
     dfs_files_adapter_init(&files->adapter, &client, env);
+    dfs_client_set_hard(files->adapter.client, dfs_files_is_hard(files));
     files->adapter.recall = on_recall;
     dfs_files_stages_init(&files->stages, &files->env, config->stage_bytes, config->memory_bytes,
                           files->config.bounds.memory_file);
@@ -145,6 +145,7 @@ void dfs_files_free(struct dfs_files *files)
     dfs_client_timer_stop(&files->listed.timer);
     dfs_files_requests_drop(files);
     dfs_files_session_free(files);
+    dfs_files_call_drop(&files->adapter, &files->mode_change.call);
     dfs_client_timer_stop(&files->closing_timer);
     while ((at = dfs_list_first(&files->dirty_files)) != NULL)
         dfs_files_writeback_drop(dfs_container_of(at, struct files_dirty, link));
@@ -272,6 +273,9 @@ static bool is_told(struct dfs_files *files, uint32_t code, const void *argument
         return true;
     case DFS_FILES_RESUME:
         dfs_files_suspension_end(files);
+        return true;
+    case DFS_FILES_LACK_ACLS:
+        files->config.has_acls = false;
         return true;
     case DFS_FILES_INVALIDATED:
         dfs_files_on_invalidated(files, argument);
@@ -449,6 +453,7 @@ static void settle(struct dfs_files *files, const struct dfs_event *event)
         dfs_files_finish_advance(files);
         dfs_files_locks_advance(files);
         dfs_files_space_advance(files);
+        dfs_files_mode_advance(files);
         dfs_files_released_free(files);
         if (!has_work(files))
             stop_advance(files);
@@ -461,12 +466,13 @@ dfs_time_ns dfs_files_step(struct dfs_files *files, const struct dfs_event *even
 {
     files->clock.now = event->mono;
     files->clock.wall = event->wall;
-    dfs_client_set_hard(files->adapter.client, dfs_files_is_hard(files)); /* the cluster can set the mode */
     step_event(files, event);
     if (files->is_dormant && event->kind != DFS_EV_COMMAND)
         return DFS_NEVER;
-    if (files->is_dormant)
+    if (files->is_dormant) {
         dfs_files_take_over(files);
+        dfs_files_mode_reconsider(files);
+    }
     dfs_client_clock_fire(&files->clock);
     settle(files, event);
     if (files->suspension != NULL) {
@@ -490,6 +496,11 @@ uint64_t dfs_files_unstored_bytes(const struct dfs_files *files)
             bytes += dirty->extents.bytes;
     }
     return bytes;
+}
+
+bool dfs_files_is_posix(const struct dfs_files *files)
+{
+    return files->config.is_posix;
 }
 
 const struct dfs_client *dfs_files_client(const struct dfs_files *files)

@@ -47,7 +47,7 @@
 #define DFS_FILES_COPY_BYTES_MAX ((UINT64_C(1) << 32) - 65536)
 
 /* Whether calls wait through an outage of any length (hard), or fail after the client's timeout (soft). */
-enum dfs_files_outage { DFS_FILES_OUTAGE_BY_MODE, DFS_FILES_OUTAGE_HARD, DFS_FILES_OUTAGE_SOFT };
+enum dfs_files_outage { DFS_FILES_OUTAGE_HARD, DFS_FILES_OUTAGE_SOFT };
 
 struct dfs_files_process {
     uint32_t id;     /* of the process, if a thread was asked for */
@@ -70,7 +70,7 @@ struct dfs_files_config {
     const char *root; /* the folder that is DFS_NODE_ROOT, "": all; copied */
     enum dfs_ack ack; /* of what is stored */
     enum dfs_durability durability;
-    enum dfs_files_outage outage; /* by mode: hard with `is_posix` */
+    enum dfs_files_outage outage; /* of a mount; libdfs is always soft */
     /* Written data that waits. When there is more, writes wait while something is being stored, and otherwise end with NO_SPACE. */
     uint64_t stage_bytes;
     const char *cache_name; /* of env.disk, for the log; not copied; or NULL */
@@ -83,8 +83,8 @@ struct dfs_files_config {
     bool is_mount;
     bool has_writeback_cache; /* the kernel ignores remote changes of size, so each foreign version gets a new node */
     bool is_posix;            /* one inode has one content on all hosts (state/mode.h); needs `is_mount` */
-    bool adopts_mode;         /* ADOPT_DEFAULTS sets `is_posix` from the cluster's mount_mode */
-    bool has_acls;            /* the caller enforces ACLs; ADOPT_DEFAULTS sets it if the cluster has the feature */
+    bool adopts_mode;         /* the cluster's mount_mode sets `is_posix` (calls/defaults.h) */
+    bool has_acls;            /* the caller enforces ACLs; otherwise a mount shows narrower modes (calls/modes.h) */
     bool squashes_root;       /* root has only the rights of DFS_FILES_SQUASHED_ID (calls/squash.h) */
     bool commits_all_by_time; /* not only appends are committed within seconds, but all writes */
     bool writes_behind; /* in bursts, changes of names and closes of new files are answered before they are stored */
@@ -147,15 +147,17 @@ enum dfs_files_command {
      * the last INVALIDATED. From now on only the kernel's writeback and STOP are accepted; the rest, and the READs in
      * progress, end with ABORTED. The caller sends STOP once its kernel has no more WRITEs queued. */
     DFS_FILES_DRAIN,
-    /* No argument -> is_posix, has_acls. Before a mount opens anything, completes its configuration with the cluster's defaults. */
+    /* No argument -> is_posix. Before a mount opens anything, completes its configuration with the cluster's defaults.
+     * REFUSED: the metadata servers must be upgraded first. */
     DFS_FILES_ADOPT_DEFAULTS,
     DFS_FILES_SET_CALLER, /* dfs_files_caller: whose commands follow, at first root's; no answer */
     /* dfs_files_copy -> count. As a WRITE of the source's bytes, but shares their blocks. It copies at most
      * DFS_FILES_COPY_BYTES_MAX. REFUSED: nothing was copied, and the caller should read and write instead, which also
      * reveals any error. */
     DFS_FILES_COPY,
-    DFS_FILES_SUSPEND, /* no argument; see handover.h */
-    DFS_FILES_RESUME   /* the same; no answer */
+    DFS_FILES_SUSPEND,  /* no argument; see handover.h */
+    DFS_FILES_RESUME,   /* the same; no answer */
+    DFS_FILES_LACK_ACLS /* the same; clears `has_acls` before the first lookup */
 };
 
 struct dfs_files_caller {
@@ -364,6 +366,9 @@ struct dfs_files_result {
 
 /* The machines inside, beside those of the client; the end is NULL. For tools. */
 extern const struct dfs_gate *const dfs_files_gates[];
+
+/* The mode, which changes at ADOPT_DEFAULTS, and may do so after a handover. */
+bool dfs_files_is_posix(const struct dfs_files *files);
 
 /* The client inside, for its progress and troubles. */
 const struct dfs_client *dfs_files_client(const struct dfs_files *files);

@@ -63,7 +63,7 @@ struct files_session {
     struct files_fences unlocked; /* what the loss of those locks would fence, without their files */
     uint64_t sequence;            /* of the last LOCK, CREATE or ABANDON */
     uint32_t block_bytes;
-    bool is_refused;                  /* the last SESSION_OPEN was: some metadata server is too old */
+    bool is_refused;                  /* the last one that was opened is of no use (dfs_files_upgrade_words) */
     bool is_lost;                     /* it has ended, or must end; fence.c has yet to draw the consequences */
     enum files_heir_search heir;      /* while it is lost */
     struct dfs_m_session_opened next; /* the reply to that search, without its list; zeros: none */
@@ -177,6 +177,14 @@ struct files_drain {
     uint32_t pending; /* invalidations that it waits for */
 };
 
+/* Whether a restored mount may still leave the private mode (calls/defaults.h). */
+struct files_mode_change {
+    enum { FILES_MODE_FINAL, FILES_MODE_OPEN, FILES_MODE_LEAVING } phase;
+    struct files_call call;
+    dfs_time_ns asked_at;
+    uint64_t epoch; /* of the leader, as far as it was known then */
+};
+
 struct dfs_files {
     struct dfs_env env;
     struct dfs_files_config config;
@@ -196,6 +204,7 @@ struct dfs_files {
     struct dfs_list finishing;     /* those of them without writers */
     struct files_prefetch prefetch;
     struct files_exclusions exclusions;
+    struct files_mode_change mode_change;
     struct dfs_list requests;
     struct dfs_map handles;
     struct dfs_list handles_all;
@@ -214,12 +223,9 @@ struct dfs_files {
     uint64_t change_last;    /* of all dirty files: each change has a number of its own */
     struct dfs_list blocked; /* requests that wait because the stage is full */
     uint64_t blocked_bytes;  /* in the stage when one of them was last tried */
-    bool lacks_extents;      /* the cluster has said that it does not accept patches */
-    bool has_packs;
-    bool stores_acls;      /* or that it accepts these */
-    bool lacks_unnamed;    /* the metadata server was too old for unnamed files when the mount started */
-    bool has_short_blocks; /* the cluster has refused a long one */
-    bool stores_async;     /* some commit was not on stable storage when it ended */
+    bool stores_acls;        /* the cluster has DFS_FEATURE_ACLS, which it lacks only during an upgrade */
+    bool has_short_blocks;   /* the cluster has refused a long one */
+    bool stores_async;       /* some commit was not on stable storage when it ended */
 
     struct dfs_map locks; /* files_locks by entry */
     struct dfs_list locks_all;
@@ -257,9 +263,7 @@ struct dfs_files {
 
 static inline bool dfs_files_is_hard(const struct dfs_files *files)
 {
-    const struct dfs_files_config *config = &files->config;
-
-    return config->outage == DFS_FILES_OUTAGE_BY_MODE ? config->is_posix : config->outage == DFS_FILES_OUTAGE_HARD;
+    return files->config.is_mount && files->config.outage == DFS_FILES_OUTAGE_HARD;
 }
 
 #endif

@@ -4,7 +4,7 @@
 #include "core/base/assert.h"
 #include "core/base/crc32c.h"
 #include "core/base/mem.h"
-#include "core/files/handover/cargo.h"
+#include "core/files/cache/session.h"
 #include "core/files/handover/leaves.h"
 #include "core/files/handover/sections.h"
 
@@ -12,7 +12,7 @@
 
 #define MAGIC UINT32_C(0x6466734D) /* "dfsM" */
 #define VERSION_LEAST 1
-#define VERSION FILES_STATE_WITH_FAULTS
+#define VERSION FILES_STATE_WITHOUT_FEATURES
 
 #define HEAD_BYTES 8
 #define CHECKSUM_BYTES 4
@@ -32,9 +32,7 @@ static void carry_sections(struct files_codec *codec)
 uint8_t *dfs_files_save(struct dfs_files *files, size_t *ret_bytes)
 {
     const size_t room = HEAD_BYTES + files->nodes.by_number.count * NODE_BYTES;
-    /* The least version that suffices lets an older release take over. */
-    const uint32_t version = files->fences.count > 0 || dfs_files_cargoes_exist(files) ? VERSION : VERSION_LEAST;
-    struct files_codec codec = {.files = files, .version = version, .out = dfs_wr_make(dfs_alloc(room), room)};
+    struct files_codec codec = {.files = files, .version = VERSION, .out = dfs_wr_make(dfs_alloc(room), room)};
 
     DFS_ASSERT(dfs_files_suspension(files) == DFS_FILES_SUSPENDED);
     dfs_wr_be(&codec.out, MAGIC, 4);
@@ -86,8 +84,11 @@ static struct dfs_files *load(struct files_codec *codec, struct dfs_files_config
     dfs_free(codec->linked);
     if (is_valid)
         return codec->files;
-    (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX, "the mount's saved state has an unexpected %s; remount",
-                   codec->error);
+    if (codec->error == dfs_files_upgrade_words)
+        (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX, "%s", codec->error);
+    else
+        (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX, "the mount's saved state has an unexpected %s; remount",
+                       codec->error);
     dfs_files_free(codec->files);
     return NULL;
 }

@@ -51,8 +51,8 @@ uint8_t *dfs_files_save(struct dfs_files *files, size_t *ret_bytes);
 enum dfs_status dfs_files_check(const struct dfs_files_config *config, const uint8_t *state, size_t bytes,
                                 char ret_words[DFS_WORDS_BYTES_MAX]) DFS_MUST_CHECK;
 
-/* As dfs_files_new. `root` must be as before. The state overrides `is_posix`, `has_acls`, `has_writeback_cache`,
- * `follows_loss` and `predecessor`, and includes the last SET_CALLER. NULL: `ret_words` says why it is rejected. */
+/* As dfs_files_new. `root` must be as before. The state overrides `is_posix`, `has_writeback_cache`, `follows_loss`
+ * and `predecessor`, and includes the last SET_CALLER. NULL: `ret_words` says why it is rejected. */
 struct dfs_files *dfs_files_restore(const struct dfs_files_config *config, const struct dfs_env *env,
                                     const uint8_t *state, size_t bytes, char ret_words[DFS_WORDS_BYTES_MAX]);
 

@@ -4,6 +4,7 @@
 #include "apps/mount/handlers/thread.h"
 #include "core/base/hash.h"
 #include "core/base/mem.h"
+#include "core/meta/state/folders.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -39,14 +40,24 @@ static uint64_t accessed_ns(const struct dfs_files_attributes *from)
     return (int64_t)from->modified_ns > (int64_t)from->changed_ns ? from->modified_ns : from->changed_ns;
 }
 
-/* The entries of directories differ from those of files only in a high bit, and both are counted from 1. */
+/* Programs with a 32-bit ino_t fail on larger numbers. Entries of files are counted from 1, and those of directories
+ * from META_FOLDERS_FIRST. So the first 2^31 of the latter trade places with the upper half of the 32-bit numbers,
+ * which keeps all numbers distinct. */
 uint64_t mount_inode_number(const struct mount *mount, uint64_t entry)
 {
     const uint64_t half = UINT64_C(1) << 31;
 
-    if (!mount->options->has_small_inodes || entry < half)
+    if (entry < half)
         return entry;
-    return half + (entry ^ (entry >> 32) * UINT64_C(0x9e3779b1)) % half;
+    if (mount->options->has_small_inodes)
+        return half + (entry ^ (entry >> 32) * UINT64_C(0x9e3779b1)) % half;
+    if (mount->shows_entries)
+        return entry;
+    if (entry - half < half)
+        return entry - half + META_FOLDERS_FIRST;
+    if (entry - META_FOLDERS_FIRST < half)
+        return entry - META_FOLDERS_FIRST + half;
+    return entry;
 }
 
 static struct stat stat_of(const struct mount *mount, const struct dfs_files_attributes *from)

@@ -12,19 +12,12 @@
 #define OPCODE_CREATE 35u
 #define OPCODE_TMPFILE 51u
 
-/* With --bg, the kernel asks before the cluster has said whether it has ACLs. */
-static bool may_have_acls(const struct mount *mount)
-{
-    return mount->has_acls || mount->options->mounts_first;
-}
-
 static void on_init(void *ctx, struct fuse_conn_info *kernel)
 {
     struct mount *mount = ctx;
     const unsigned wanted = FUSE_CAP_ASYNC_READ | FUSE_CAP_ASYNC_DIO | FUSE_CAP_ATOMIC_O_TRUNC | FUSE_CAP_READDIRPLUS |
                             FUSE_CAP_PARALLEL_DIROPS | FUSE_CAP_CACHE_SYMLINKS | FUSE_CAP_POSIX_LOCKS |
-                            FUSE_CAP_FLOCK_LOCKS |
-                            (may_have_acls(mount) ? FUSE_CAP_POSIX_ACL | FUSE_CAP_DONT_MASK : 0) |
+                            FUSE_CAP_FLOCK_LOCKS | (mount->has_acls ? FUSE_CAP_POSIX_ACL | FUSE_CAP_DONT_MASK : 0) |
                             (mount->options->writeback ? FUSE_CAP_WRITEBACK_CACHE : 0);
 
     /* Not AUTO_INVAL_DATA: it misses a change that keeps size and time, so the machine invalidates pages itself. */
@@ -36,6 +29,10 @@ static void on_init(void *ctx, struct fuse_conn_info *kernel)
     kernel->max_background = MOUNT_BACKGROUND;
     kernel->congestion_threshold = 48;
     mount->init.capabilities = kernel->capable & wanted; /* the kernel is not told of IOCTL_DIR */
+    if (mount->has_acls && (kernel->capable & FUSE_CAP_POSIX_ACL) == 0) {
+        mount->has_acls = false;
+        mount_host_command(mount, 0, DFS_FILES_LACK_ACLS, NULL);
+    }
     mount->init.bytes = dfs_min(mount->request->size, sizeof mount->init.request);
     memcpy(mount->init.request, mount->request->mem, mount->init.bytes);
 }
@@ -52,9 +49,10 @@ static void on_ioctl(fuse_req_t request, fuse_ino_t node, unsigned command, void
         (void)fuse_reply_err(request, ENOTTY);
 }
 
-/* libfuse answers ENOSYS to the rest, and the kernel does not ask again, as it would for xattrs before each write. */
+/* libfuse answers ENOSYS to the rest, and the kernel does not ask again. */
 struct fuse_lowlevel_ops mount_requests(const struct mount *mount)
 {
+    (void)mount;
     struct fuse_lowlevel_ops ops = {
         .init = on_init, .getlk = mount_on_getlk, .setlk = mount_on_setlk, .flock = mount_on_flock, .ioctl = on_ioctl};
 
@@ -62,8 +60,7 @@ struct fuse_lowlevel_ops mount_requests(const struct mount *mount)
     mount_directories_register(&ops);
     mount_handles_register(&ops);
     mount_names_register(&ops);
-    if (mount->options->has_xattrs || may_have_acls(mount))
-        mount_xattrs_register(&ops);
+    mount_xattrs_register(&ops);
     return ops;
 }
 

@@ -1,4 +1,4 @@
-/* Extended attributes, including ACLs. The kernel has checked that the caller may use the name. */
+/* Extended attributes, including ACLs. The kernel or the machine checks that the caller may use the name. */
 #include "apps/mount/handlers/requests.h"
 #include "apps/mount/handlers/thread.h"
 
@@ -10,36 +10,10 @@
 #include <string.h>
 #include <sys/xattr.h>
 
-static unsigned classes_of(fuse_req_t request)
-{
-    const struct mount *mount = fuse_req_userdata(request);
-
-    return mount->has_acls ? DFS_XATTRS_ALL : DFS_XATTRS_ALL & ~DFS_XATTRS_ACL;
-}
-
-/* A mount with --bg has these handlers even if it needs none. After ENOSYS, the kernel does not ask again. */
-static bool accept_request(fuse_req_t request)
-{
-    const struct mount *mount = fuse_req_userdata(request);
-    const bool is_supported = mount->has_acls || mount->options->has_xattrs;
-
-    if (!is_supported)
-        (void)fuse_reply_err(request, ENOSYS);
-    return is_supported;
-}
-
-/* Whether the kernel checks ACLs that the cluster does not have. Any error but ENODATA would fail those checks. */
-static bool has_idle_acls(fuse_req_t request)
-{
-    const struct mount *mount = fuse_req_userdata(request);
-
-    return !mount->has_acls && (mount->init.capabilities & FUSE_CAP_POSIX_ACL) != 0;
-}
-
 static bool accept_name(fuse_req_t request, const char *name)
 {
     const bool is_prefix = strcmp(name, DFS_XATTR_PREFIX) == 0 || strcmp(name, DFS_XATTR_TRUSTED_PREFIX) == 0;
-    const int error = (dfs_xattr_class(name) & classes_of(request)) != 0 ? 0 : is_prefix ? EINVAL : EOPNOTSUPP;
+    const int error = dfs_xattr_class(name) != 0 ? 0 : is_prefix ? EINVAL : EOPNOTSUPP;
 
     if (error != 0)
         (void)fuse_reply_err(request, error);
@@ -74,7 +48,7 @@ static void reply_names(struct mount_call *call, const struct dfs_files_result *
     /* The kernel does not hide these. libfuse does not pass CAP_SYS_ADMIN on, so root stands for it. */
     const unsigned hidden =
         fuse_req_ctx(call->request)->uid != 0 || call->mount->options->squashes_root ? DFS_XATTRS_TRUSTED : 0;
-    const unsigned listed = classes_of(call->request) & ~hidden;
+    const unsigned listed = DFS_XATTRS_ALL & ~hidden;
     struct dfs_text rest = result->xattrs;
     struct dfs_xattr xattr;
     char *end = names;
@@ -92,12 +66,6 @@ static void reply_names(struct mount_call *call, const struct dfs_files_result *
 
 static void on_getxattr(fuse_req_t request, fuse_ino_t node, const char *name, size_t room)
 {
-    if (!accept_request(request))
-        return;
-    if (has_idle_acls(request) && (dfs_xattr_class(name) & DFS_XATTRS_ACL) != 0) {
-        (void)fuse_reply_err(request, ENODATA);
-        return;
-    }
     if (!accept_name(request, name))
         return;
     struct mount_call *call = mount_call_of(request, reply_value);
@@ -109,8 +77,6 @@ static void on_getxattr(fuse_req_t request, fuse_ino_t node, const char *name, s
 
 static void on_listxattr(fuse_req_t request, fuse_ino_t node, size_t room)
 {
-    if (!accept_request(request))
-        return;
     struct mount_call *call = mount_call_of(request, reply_names);
 
     call->room = room;
@@ -144,7 +110,7 @@ static void on_setxattr(fuse_req_t request, fuse_ino_t node, const char *name, c
     argument.groups = groups;
     if (flags == (XATTR_CREATE | XATTR_REPLACE))
         (void)fuse_reply_err(request, EINVAL);
-    else if (accept_request(request) && accept_name(request, name))
+    else if (accept_name(request, name))
         mount_call_start(mount_call_of(request, reply_set), DFS_FILES_SET_XATTR, &argument);
     dfs_free(groups);
 }
@@ -153,7 +119,7 @@ static void on_removexattr(fuse_req_t request, fuse_ino_t node, const char *name
 {
     const struct dfs_files_xattr argument = {.node = node, .action = DFS_XATTR_REMOVE, .name = name};
 
-    if (accept_request(request) && accept_name(request, name))
+    if (accept_name(request, name))
         mount_call_start(mount_call_of(request, mount_reply_status), DFS_FILES_SET_XATTR, &argument);
 }
 

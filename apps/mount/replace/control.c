@@ -163,9 +163,9 @@ int mount_control_replace(const char *place)
     if (connection < 0 && mount_is_dead(place))
         return refuse(DFS_IO, place, "its process has exited; mount it again");
     if (connection < 0)
-        return refuse(DFS_REFUSED, place,
-                      "it runs release 0.4 or earlier, or in another network namespace; it keeps running, and an old "
-                      "release needs one last remount");
+        return refuse(
+            DFS_REFUSED, place,
+            "its process cannot be reached, and keeps running; repeat this in its network namespace, or remount");
     receive(connection, REPLY_MS, reply);
     (void)close(connection);
     if (reply[0] != '+')

@@ -61,6 +61,12 @@ static bool load_options(struct handover *handover)
 
     handover->words = memcpy(dfs_alloc(bytes + 1), words, bytes + 1);
     char **argv = mount_split_words(handover->words, bytes, &count);
+
+    /* A mount of 0.6 passes this option on under its former name. */
+    for (int i = 0; i < count && strcmp(argv[i], "--") != 0; i++) {
+        if (strcmp(argv[i], "--writeback") == 0)
+            argv[i] = "--kernel-batching";
+    }
     const bool is_valid = count > 0 && mount_options_read(&handover->options, count, argv) < 0;
 
     dfs_free(argv);
@@ -95,7 +101,9 @@ static void load_handlers(struct mount *mount, struct mount_state *state)
     mount->numbers = mount_state_number(state, "commands");
     mount->caller = (uint32_t)mount_state_number(state, "caller");
     mount->is_posix = mount_state_number(state, "is_posix") != 0;
-    mount->has_acls = mount_state_number(state, "has_acls") != 0;
+    mount->has_acls = (mount_state_number(state, "capabilities") & FUSE_CAP_POSIX_ACL) != 0;
+    /* Programs that are walking a tree would take new numbers for other directories. */
+    mount->shows_entries = !mount_state_has(state, "shows_entries") || mount_state_number(state, "shows_entries") != 0;
     mount->has_seen_direct = mount_state_number(state, "has_seen_direct") != 0;
     mount->root = (struct dfs_files_attributes){.node = DFS_NODE_ROOT, .kind = DFS_KIND_FOLDER, .links = 1};
     mount->root.entry = mount_state_number(state, "root_entry");
@@ -235,6 +243,13 @@ static void report(const struct handover *handover)
     dfs_why_set(&message, "replaced version %s with " VERSION "; calls paused for %llu ms", handover->old_version,
                 (unsigned long long)(pause_ns / DFS_MILLISECONDS));
     dfs_log(DFS_LOG_INFO, "replace", "%s", message.text);
+    if (!handover->mount->has_acls)
+        dfs_log(DFS_LOG_WARNING, "replace",
+                "the kernel does not enforce ACLs here, so modes omit what an ACL denies, and extended attributes may "
+                "be unsupported; remount to get both");
+    if (handover->options.writeback && !handover->options.has_mode)
+        dfs_log(DFS_LOG_WARNING, "replace",
+                "--kernel-batching keeps the private mode, whatever the cluster's mount_mode is; remount to follow it");
     mount_control_reply(attempt->connection, true, message.text);
 }
 

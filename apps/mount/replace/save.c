@@ -37,7 +37,7 @@ static void save_handlers(const struct mount *mount, struct mount_state_writer *
     mount_state_put_number(out, "commands", mount->numbers);
     mount_state_put_number(out, "caller", mount->caller);
     mount_state_put_number(out, "is_posix", mount->is_posix);
-    mount_state_put_number(out, "has_acls", mount->has_acls);
+    mount_state_put_number(out, "shows_entries", mount->shows_entries);
     mount_state_put_number(out, "has_seen_direct", mount->has_seen_direct);
     mount_state_put_number(out, "root_entry", mount->root.entry);
     mount_state_put_number(out, "root_mode", mount->root.mode);

@@ -82,6 +82,15 @@ const char *mount_state_get(struct mount_state *state, const char *name, size_t 
     return "";
 }
 
+bool mount_state_has(const struct mount_state *state, const char *name)
+{
+    struct mount_state probe = {.bytes = state->bytes, .count = state->count};
+    size_t bytes;
+
+    (void)mount_state_get(&probe, name, &bytes);
+    return probe.invalid == NULL;
+}
+
 const char *mount_state_text(struct mount_state *state, const char *name)
 {
     size_t bytes;

@@ -29,6 +29,8 @@ struct mount_state {
 void mount_state_open(struct mount_state *state, int take_fd);
 void mount_state_close(struct mount_state *state);
 
+bool mount_state_has(const struct mount_state *state, const char *name);
+
 /* After setting `invalid`, these yield an empty value or 0. Values are unaligned, and valid until the close. */
 const char *mount_state_get(struct mount_state *state, const char *name, size_t *ret_bytes);
 const char *mount_state_text(struct mount_state *state, const char *name);

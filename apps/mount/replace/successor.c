@@ -83,8 +83,6 @@ static bool await_verdict(pid_t child, int output, struct dfs_why *ret_why)
     dfs_quote_into(reason, sizeof reason, text, strcspn(text, "\n"));
     if (!has_ended)
         dfs_why_set(ret_why, "the installed program did not check the state within %d s", CHECK_S);
-    else if (strstr(text, MOUNT_CHECK_STATE) != NULL)
-        dfs_why_set(ret_why, "the installed program is of release 0.4 or earlier, which requires a remount");
     else if (reason[0] == '\0')
         dfs_why_set(ret_why, "the installed program exited without a message; reinstall it, and try again");
     else

@@ -20,7 +20,7 @@ static void on_reply(struct files_call *call, const struct dfs_client_result *re
         predecessor->is_harmless = reply->has_holds == 0;
         dfs_client_timer_set_after(&predecessor->timer, dfs_min(reply->retry_ms * DFS_MILLISECONDS, POLL_NS));
     } else if (result->status == DFS_OK || result->status == DFS_REFUSED || result->status == DFS_DENIED) {
-        predecessor->session = 0; /* REFUSED: it is alive, or the server is too old */
+        predecessor->session = 0; /* REFUSED: it is alive */
     }
     if (result->status == DFS_REFUSED || result->status == DFS_DENIED)
         dfs_trace_note(&files->env, result->status, result->words);

@@ -534,10 +534,8 @@ static void on_looked(struct files_call *call, const struct dfs_client_result *r
         request->go(request, result->status, result->words);
         return;
     }
-    struct dfs_w_state state = looked->state;
-    const struct files_sighting seen = {&looked->item, &state, request->turn, request->asked_at};
+    const struct files_sighting seen = {&looked->item, &looked->state, request->turn, request->asked_at};
 
-    state.is_async = looked->is_async; /* the only part that version 5 has */
     if (node == files->nodes.root && looked->item.kind != DFS_KIND_FOLDER) {
         request->go(request, DFS_NOT_A_FOLDER, NULL);
         return;

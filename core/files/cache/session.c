@@ -22,11 +22,14 @@
 #define IDLE_LIBRARY_NS DFS_SECONDS
 
 #define RETRY_NS DFS_SECONDS
-#define RETRY_REFUSED_NS (60 * DFS_SECONDS)
 
 const char dfs_files_fenced_words[] =
     "this mount has lost its file locks; it rejects all changes that they may have guarded until "
     "programs close the files that they had locked";
+
+const char dfs_files_upgrade_words[] =
+    "the cluster's leader runs release 0.6 without the feature extents, which this mount needs to store files; "
+    "upgrade the metadata servers first";
 
 enum { SESSION_NONE, SESSION_OPENING, SESSION_OPEN, SESSION_RENEWING, SESSION_LOST, SESSION_STATE_COUNT };
 
@@ -219,13 +222,6 @@ static void renew(struct dfs_files *files, const char *event)
     trace_state(files, event);
 }
 
-static void note_features(struct dfs_files *files, uint32_t features)
-{
-    files->lacks_extents = (features & DFS_FEATURE_EXTENTS) == 0;
-    files->has_packs = (features & DFS_FEATURE_PACKS) != 0;
-    files->stores_acls = (features & DFS_FEATURE_ACLS) != 0;
-}
-
 static void note_changed(struct dfs_files *files, const struct dfs_m_renewed *renewed)
 {
     const struct files_session *session = &files->session;
@@ -240,8 +236,7 @@ static void note_changed(struct dfs_files *files, const struct dfs_m_renewed *re
     }
 }
 
-/* A leader of release 0.3 takes a repeated page for an empty one. That is harmless only while the RENEW echoes the
- * stamp of another epoch, so a new leader gets all pages in full as soon as it has replied. */
+/* A new leader knows no digest, so it gets all pages in full as soon as it has replied. */
 static void note_repeatable(struct files_session *session, const struct dfs_m_renewed *renewed)
 {
     if (session->repeatable == NULL)
@@ -270,7 +265,7 @@ static void on_renewed(struct files_call *call, const struct dfs_client_result *
         wake_waiting(session, result);
         return;
     }
-    note_features(files, renewed->features);
+    files->stores_acls = (renewed->features & DFS_FEATURE_ACLS) != 0;
     files->has_quotas = renewed->has_quotas != 0;
     files->cluster_writes_behind = renewed->writes_behind != 0;
     note_changed(files, renewed);
@@ -301,7 +296,7 @@ static void begin(struct dfs_files *files, const struct dfs_m_session_opened *op
     session->id = opened->session;
     session->unlocked_at = 0;
     session->block_bytes = opened->block_bytes;
-    note_features(files, opened->features);
+    files->stores_acls = (opened->features & DFS_FEATURE_ACLS) != 0;
     files->has_quotas = opened->has_quotas != 0;
     files->cluster_writes_behind = opened->writes_behind != 0;
     session->alive_at = session->sent_at;
@@ -315,16 +310,23 @@ static void on_opened(struct files_call *call, const struct dfs_client_result *r
     struct files_session *session = dfs_container_of(call, struct files_session, call);
     struct dfs_files *files = files_of(session);
     const struct dfs_m_session_opened *opened = result->message;
+    const struct dfs_client_result refusal = {.status = DFS_REFUSED, .words = dfs_files_upgrade_words};
+    const bool is_open = result->status == DFS_OK && opened->block_bytes > 0;
 
-    session->is_refused = result->status == DFS_REFUSED;
-    if (result->status == DFS_OK && opened->block_bytes > 0) {
+    session->is_refused = is_open && dfs_files_has_kernel(files) && dfs_files_needs_upgrade(opened->features);
+    if (is_open && !session->is_refused) {
         begin(files, opened);
-    } else {
-        session->retry_at = files->clock.now + (result->status == DFS_REFUSED ? RETRY_REFUSED_NS : RETRY_NS);
-        dfs_client_timer_set(&session->timer, session->retry_at);
+        trace_state(files, "session_opened");
+        wake_waiting(session, result);
+        return;
     }
-    trace_state(files, session->id != 0 ? "session_opened" : session->is_refused ? "REFUSED" : "error");
-    wake_waiting(session, result);
+    if (session->is_refused)
+        dfs_files_tell(&files->adapter, DFS_CLIENT_SESSION_CLOSE,
+                       &(struct dfs_m_session_close){.session = opened->session});
+    session->retry_at = files->clock.now + RETRY_NS;
+    dfs_client_timer_set(&session->timer, session->retry_at);
+    trace_state(files, session->is_refused ? "REFUSED" : "error");
+    wake_waiting(session, session->is_refused ? &refusal : result);
 }
 
 void dfs_files_session_ask(struct dfs_files *files,

@@ -65,7 +65,7 @@ void dfs_files_xattrs_ask(struct files_request *request, const struct files_addr
                                      .at = address->at,
                                      .within = &within,
                                      .within_count = address->within_count,
-                                     .may_pass = request->files->config.has_acls};
+                                     .may_pass = dfs_files_has_kernel(request->files)};
 
     dfs_files_call_start(&request->files->adapter, &request->call, DFS_CLIENT_XATTRS, &ask, done);
 }

@@ -33,10 +33,9 @@ static bool may_clone_to(const struct files_request *request)
     const struct files_handle *handle = request->handle;
     const struct files_node *node = handle->node;
 
-    return dfs_files_runs_always(files) && !files->config.has_writeback_cache && !files->lacks_extents &&
-           !handle->access.appends && !handle->access.syncs && handle->error == DFS_OK && handle->target == node &&
-           !handle->is_released && !node->is_frozen && dfs_list_empty(&node->siblings) &&
-           node->entry != request->other->entry;
+    return dfs_files_runs_always(files) && !files->config.has_writeback_cache && !handle->access.appends &&
+           !handle->access.syncs && handle->error == DFS_OK && handle->target == node && !handle->is_released &&
+           !node->is_frozen && dfs_list_empty(&node->siblings) && node->entry != request->other->entry;
 }
 
 static bool is_ready(const struct files_dirty *dirty)

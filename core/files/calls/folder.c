@@ -8,6 +8,7 @@
 #include "core/files/cache/dircache.h"
 #include "core/files/calls/listing.h"
 #include "core/files/calls/lookup.h"
+#include "core/files/calls/modes.h"
 #include "core/files/cache/prefetch.h"
 #include "core/files/cache/refresh.h"
 #include "core/files/cache/session.h"
@@ -247,9 +248,10 @@ static void entry_fill(struct reading *reading, const struct files_listed *entry
         node = dfs_files_node_at(&files->nodes, &name);
     /* A moved directory is left to a lookup too, because here the kernel would reject it silently. */
     if (node != NULL && node->entry == entry->entry && dfs_files_dircache_left(files, node) > 0 &&
-        !dfs_files_node_has_moved(node, folder)) {
+        !dfs_files_node_has_moved(node, folder) && dfs_files_modes_are_known(files, node)) {
         dfs_files_node_show(node, folder);
         dfs_files_attributes(files, node, &ret_entry->attributes);
+        dfs_files_modes_narrow(files, node, &ret_entry->attributes);
         if (node->kind != DFS_KIND_FOLDER)
             ret_entry->attributes.name_keep_ns =
                 dfs_files_listed_grant(files, node, dfs_files_dircache_left(files, node));

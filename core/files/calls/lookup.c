@@ -9,6 +9,7 @@
 #include "core/files/cache/prefetch.h"
 #include "core/files/cache/refresh.h"
 #include "core/files/cache/session.h"
+#include "core/files/calls/modes.h"
 #include "core/wire/acl.h"
 
 #include <string.h>
@@ -114,7 +115,7 @@ static void end_with(struct files_request *request, struct files_node *node, boo
     dfs_files_node_touch(&files->nodes, node);
     node->offered_at = looks ? files->clock.now : node->offered_at;
     node->was_behind = looks ? dfs_files_node_is_behind(node) : node->was_behind;
-    dfs_files_end(request, &result);
+    dfs_files_modes_end(request, node, &result, looks);
     dfs_files_node_leave(&files->nodes, node);
 }
 
@@ -239,11 +240,8 @@ static bool is_written_here(const struct dfs_files *files, const struct files_no
 static void found(struct lookup *lookup, const struct dfs_m_looked *looked)
 {
     struct dfs_files *files = lookup->base.files;
-    struct dfs_w_state state = looked->state;
-    const struct files_sighting seen = {&looked->item, &state, lookup->base.turn, lookup->base.asked_at};
+    const struct files_sighting seen = {&looked->item, &looked->state, lookup->base.turn, lookup->base.asked_at};
     const uint64_t tag = dfs_files_dircache_accept(&lookup->base, lookup->name.parent, &looked->lease);
-
-    state.is_async = looked->is_async; /* the only part that version 5 has */
     struct files_node *node = dfs_files_observe_at(files, &lookup->name, &seen, lookup->name.is_beside ? 0 : tag);
 
     if (node != NULL && looked->pasts_count > 0)

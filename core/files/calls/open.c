@@ -13,6 +13,7 @@
 #include "core/files/calls/current.h"
 #include "core/files/calls/folder.h"
 #include "core/files/calls/lookup.h"
+#include "core/files/calls/modes.h"
 #include "core/files/calls/read.h"
 #include "core/files/calls/write.h"
 #include "core/files/commit/compact.h"
@@ -101,6 +102,7 @@ static void answer_handle(struct open *open, struct files_handle *handle)
         node->offered_at = files->clock.now;
     }
     dfs_files_attributes(files, node, &result.attributes);
+    dfs_files_modes_narrow(files, node, &result.attributes);
     dfs_files_note_shown(node);
     dfs_files_end(&open->base, &result);
 }
@@ -237,6 +239,8 @@ static void open_go(struct files_request *request, enum dfs_status status, const
         dfs_files_end_status(request, DFS_DENIED,
                              "cannot open the file for writing: the account has no write permission for this path, "
                              "or it is in a versioned S3 bucket");
+    } else if (changes && request->files->session.is_refused && !dfs_files_session_is_usable(request->files)) {
+        dfs_files_session_await(request); /* it fails now, and not at the close, unless the leader was upgraded */
     } else if (open->has_lookup || dfs_files_current_for_open(request)) {
         open_when_valid(open);
     }
@@ -278,8 +282,7 @@ void dfs_files_on_open(struct dfs_files *files, uint64_t id, const struct dfs_fi
 
 static bool needs_acl(const struct open *open, const struct files_node *node)
 {
-    return open->base.files->config.has_acls && node->state.has_xattrs != 0 && open->make.uid != 0 &&
-           open->make.uid != node->attributes.uid;
+    return node->state.has_xattrs != 0 && open->make.uid != 0 && open->make.uid != node->attributes.uid;
 }
 
 /* The kernel checks no permissions after CREATE. If these do not obviously suffice, it must open the file itself. */
@@ -527,9 +530,8 @@ void dfs_files_on_create(struct dfs_files *files, uint64_t id, const struct dfs_
 {
     struct files_name name;
 
-    if (wanted->is_unnamed && (files->lacks_unnamed || !dfs_files_holds_leases(files))) {
-        dfs_files_answer_status(files, id, DFS_REFUSED,
-                                "O_TMPFILE needs a mount and a metadata server of 0.4 or later");
+    if (wanted->is_unnamed && !dfs_files_holds_leases(files)) {
+        dfs_files_answer_status(files, id, DFS_REFUSED, "only a mount can create a file without a name");
         return;
     }
     if (!dfs_files_name_of_new(files, id, wanted->parent, wanted->is_unnamed ? UNNAMED : wanted->name, &name))

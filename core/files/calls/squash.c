@@ -99,8 +99,7 @@ static void require_here(struct squash *squash, struct files_node *node, uint32_
     const struct dfs_files *files = squash->base.files;
     const struct dfs_files_attributes has = attributes_of(squash, node);
     /* Linux consults an ACL under the same conditions. */
-    const bool may_have_acl =
-        files->config.has_acls && node->state.has_xattrs != 0 && has.uid != nobody && (has.mode & 070) != 0;
+    const bool may_have_acl = node->state.has_xattrs != 0 && has.uid != nobody && (has.mode & 070) != 0;
     struct dfs_text xattrs = dfs_text_of("");
 
     if (may_have_acl && !dfs_files_xattrs_cached(files, node, FILES_RECENT, &xattrs) &&

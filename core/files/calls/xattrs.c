@@ -4,6 +4,7 @@
 #include "core/files/cache/session.h"
 #include "core/files/cache/xattr_cache.h"
 #include "core/files/calls/lookup.h"
+#include "core/files/calls/modes.h"
 #include "core/files/calls/setattr.h"
 #include "core/files/calls/write.h"
 #include "core/files/commit/writeback.h"
@@ -128,6 +129,8 @@ static void on_set(struct files_call *call, const struct dfs_client_result *resu
         dfs_files_node_drop_xattrs(&files->nodes, node);
         if (result->status == DFS_OK && setting->sets_mode)
             node->attributes.mode = dfs_acl_mode(&setting->xattr, node->attributes.mode, setting->clears_set_group);
+        if (dfs_files_narrows_modes(files) && dfs_xattr_class(setting->xattr.name) == DFS_XATTRS_ACL)
+            dfs_files_pages_stale_attributes(files, node); /* this kernel does not expect a new mode */
         node = dfs_files_node_sibling(node);
     } while (node != request->node);
     end(request, is_done ? DFS_OK : result->status, result->words, dfs_text_of(""));
@@ -228,12 +231,28 @@ static bool takes_shortcut(struct setting *setting)
     return true;
 }
 
+/* A kernel that does not enforce ACLs may let any user change them. */
+static bool may_set(const struct dfs_files *files, const struct files_node *node, const char *name)
+{
+    struct dfs_files_attributes has;
+
+    if (!dfs_files_narrows_modes(files) || dfs_xattr_class(name) != DFS_XATTRS_ACL)
+        return true;
+    dfs_files_attributes(files, node, &has);
+    return files->caller == 0 || files->caller == has.uid;
+}
+
 void dfs_files_on_set_xattr(struct dfs_files *files, uint64_t id, const struct dfs_files_xattr *wanted)
 {
     struct files_node *node = dfs_files_node_of(files, id, wanted->node);
 
     if (node == NULL)
         return;
+    if (!may_set(files, node, wanted->name)) {
+        dfs_files_answer(files, id,
+                         &(struct dfs_files_result){.status = DFS_DENIED, .denial = DFS_FILES_DENIED_NOT_OWNER});
+        return;
+    }
     struct setting *setting = dfs_files_request_new(files, id, DFS_FILES_SET_XATTR, sizeof *setting);
     const enum dfs_status status = dfs_xattr_encode(wanted->name, wanted->value, wanted->value_bytes, &setting->text);
 

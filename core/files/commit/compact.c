@@ -138,13 +138,12 @@ static struct files_busy *busy_slot(struct dfs_files *files, uint64_t node)
     return NULL;
 }
 
-/* With packs, small blocks are cheap enough to leave more of them until the file is idle. */
+/* Packs make small blocks cheap enough to leave more of them until the file is idle. */
 static void note_busy(struct dfs_files *files, const struct files_node *node)
 {
     struct files_busy *slot = busy_slot(files, 0);
 
-    if (!files->has_packs || !dfs_files_runs_always(files) || files->is_stopping || slot == NULL ||
-        busy_slot(files, node->number) != NULL)
+    if (!dfs_files_runs_always(files) || files->is_stopping || slot == NULL || busy_slot(files, node->number) != NULL)
         return;
     *slot = (struct files_busy){.node = node->number};
     if (!dfs_heap_has(&files->compaction.idle.item))

@@ -29,7 +29,7 @@ static void retry_later(struct files_unfinished *file)
     dfs_files_wake(&file->waiting, DFS_OK, NULL);
 }
 
-/* A refusal, as by an older server, is final. */
+/* A refusal is final. */
 static void on_finished(struct files_call *call, const struct dfs_client_result *result)
 {
     struct files_unfinished *file = dfs_container_of(call, struct files_unfinished, call);

@@ -11,7 +11,7 @@ static enum dfs_edit plan_library(struct files_dirty *dirty, struct files_plan *
     /* Only a commit by entry can leave it to the server where the end of the file is. */
     if (!dfs_files_by_entry(dirty))
         return dfs_files_patch_plan_edits(dirty, ret_plan);
-    return (dirty->files->lacks_extents ? &dfs_files_by_blocks : &dfs_files_by_patches)->plan(dirty, ret_plan);
+    return dfs_files_by_patches.plan(dirty, ret_plan);
 }
 
 /* The commit has gone to a file without a name, where no program would find it. It is repeated by path. */
@@ -22,56 +22,20 @@ static void missed_name(struct files_upload *upload, const struct dfs_m_put_done
     dfs_files_by_path_fall_back(dirty, upload->kind);
     if (dirty->stream.sent_to > 0) { /* only that version has the bytes of the stream */
         dfs_files_take_spill(upload, done);
-        if (dirty->files->lacks_extents)
-            dirty->reuse = FILES_REUSE_NONE;
         return;
     }
     dfs_files_phase_abort_upload(dirty);
     dfs_files_phase_enter(dirty, FILES_DIRTY_IDLE, "retry");
 }
 
-static void on_name(struct files_call *call, const struct dfs_client_result *result)
-{
-    struct files_upload *upload = dfs_container_of(call, struct files_upload, call);
-    const struct dfs_m_looked *looked = result->message;
-    struct dfs_m_put_done done = upload->reply;
-
-    done.state.is_removed = 0;
-    /* An account that may only write the file has to believe the reply to its commit. */
-    if (result->status == DFS_OK ? looked->state.is_removed != 0 : result->status == DFS_DENIED)
-        missed_name(upload, &done);
-    else
-        dfs_files_take_commit(upload, &done);
-}
-
-/* In reply to a repeated commit, released servers say only that its version is no longer current. The file may well
- * have a name. */
-static void ask_for_name(struct files_upload *upload, const struct dfs_m_put_done *done)
-{
-    const struct files_dirty *dirty = upload->dirty;
-    const struct dfs_m_look look = {
-        .path = dfs_text_of(""), .kind = DFS_KIND_FILE, .session = upload->session, .at = dirty->node->entry};
-
-    upload->reply = (struct dfs_m_put_done){.file = done->file,
-                                            .version = done->version,
-                                            .blocks = done->blocks,
-                                            .replicas_durable = done->replicas_durable,
-                                            .item = done->item,
-                                            .state = done->state};
-    upload->reply.item.name = upload->reply.item.target = look.path;
-    dfs_files_call_start(&dirty->files->adapter, &upload->call, DFS_CLIENT_LOOK, &look, on_name);
-}
-
 static void on_committed(struct files_upload *upload, const struct dfs_m_put_done *done)
 {
     const bool needs_name = upload->by_entry && upload->change > upload->dirty->committed;
 
-    if (!needs_name || done->state.is_removed == 0)
-        dfs_files_take_commit(upload, done);
-    else if (!dfs_id_is_zero(&done->previous))
+    if (needs_name && done->state.is_removed != 0)
         missed_name(upload, done);
     else
-        ask_for_name(upload, done);
+        dfs_files_take_commit(upload, done);
 }
 
 static bool may_repeat(const struct files_upload *upload, enum dfs_status status)

@@ -67,7 +67,7 @@ void dfs_files_outcome_fail(struct files_upload *upload, const struct dfs_client
                 ? "cannot save the changes: the file, or data that was uploaded for it, was permanently deleted while "
                   "this mount was disconnected from the metadata server"
                 : "cannot save the changes: another host has also changed the file, and these changes cannot be merged "
-                  "with that; lock the file before writing, or mount with --posix");
+                  "with that; lock the file before writing, or use the posix mode");
     else if (!is_again)
         dfs_files_fail(dirty, result->status, result->words);
 }

@@ -14,8 +14,8 @@
 /* The share of bounds.whole up to which a file is tiny. */
 #define TINY_SHARE 32
 
-/* Files that are tiny or completely rewritten, and appends to whole blocks, are stored without slices, so that older
- * clients can read them. */
+/* Files that are tiny or completely rewritten, and appends to whole blocks, are stored without slices, which would
+ * only need compaction. */
 static bool is_wanted(const struct files_dirty *dirty)
 {
     const struct dfs_files *files = dirty->files;
@@ -24,7 +24,7 @@ static bool is_wanted(const struct files_dirty *dirty)
     const bool is_tiny = !is_output && dirty->size_bytes <= files->config.bounds.whole / TINY_SHARE &&
                          (!dfs_files_runs_always(files) || dfs_files_stage_can_spare(files, dirty->base_bytes));
 
-    if (files->lacks_extents || dirty->reuse == FILES_REUSE_NONE)
+    if (dirty->reuse == FILES_REUSE_NONE)
         return false;
     if (dfs_files_dirty_is_spilled(dirty))
         return true;
@@ -42,8 +42,6 @@ static void on_unsynced(struct files_call *call, const struct dfs_client_result 
         for (uint32_t i = 0; i < page->spans_count; i++)
             dfs_files_extents_put(&dirty->unsynced, page->spans[i].from, page->spans[i].to, page->spans[i].from);
         dirty->unsynced_to = page->next;
-    } else if (result->status == DFS_REFUSED) {
-        dirty->files->lacks_extents = true;
     } else {
         dirty->fill_status = result->status;
         (void)snprintf(dirty->fill_words, sizeof dirty->fill_words, "%s", result->words);

@@ -1,5 +1,5 @@
 /*
- * patch.h - the strategy in a cluster with extents: only the written bytes are sent, and holes stay holes.
+ * patch.h - the strategy of a mount: only the written bytes are sent, and holes stay holes.
  */
 #ifndef DFS_CORE_FILES_COMMIT_PATCH_H
 #define DFS_CORE_FILES_COMMIT_PATCH_H

@@ -49,14 +49,10 @@ bool dfs_files_policy_is_heavy(const struct files_dirty *dirty)
 
     if (!dfs_files_runs_always(files) || dirty->failed == dirty->change)
         return false;
-    if (!files->lacks_extents && dirty->edits.written.all.count >= files->config.bounds.patches / 2)
+    if (dirty->edits.written.all.count >= files->config.bounds.patches / 2)
         return true;
     if (bytes == 0)
         return false;
-    /* A commit that reuses blocks can name only so many new ones. */
-    if (files->lacks_extents && dirty->base_bytes > 0 && files->session.id != 0 &&
-        bytes / files->session.block_bytes >= DFS_RUNS_PAGE_MAX / 4)
-        return true;
     return dfs_files_stage_is_short(files) &&
            (bytes >= dfs_files_stages_limit(&files->stages) / SPILL_SHARE || !dfs_list_empty(&files->blocked));
 }
@@ -183,7 +179,7 @@ bool dfs_files_policy_throttles(const struct files_dirty *dirty, enum files_edit
     if (files->suspension != NULL && written->bytes >= files->config.bounds.stream && dirty->split_handle == 0)
         return true;
     /* With more ranges than a commit can name, the next upload would have to send all that lies between them. */
-    return kind != FILES_EDITS_APPENDS && dfs_files_runs_always(files) && !files->lacks_extents &&
+    return kind != FILES_EDITS_APPENDS && dfs_files_runs_always(files) &&
            written->all.count > files->config.bounds.patches / 2;
 }
 
@@ -192,9 +188,7 @@ dfs_time_ns dfs_files_policy_paces_until(const struct files_dirty *dirty)
     const struct dfs_files *files = dirty->files;
     const struct files_upload *upload = dirty->upload;
     /* Without a sync, the bytes are kept after their commit, because an fsync would send them again. */
-    const bool is_kept =
-        files->lacks_extents ||
-        (!upload->is_sync && (files->stores_async || files->config.durability == DFS_DURABILITY_ASYNC));
+    const bool is_kept = !upload->is_sync && (files->stores_async || files->config.durability == DFS_DURABILITY_ASYNC);
     const bool will_free_memory =
         !is_kept && upload->kind != DFS_EDIT_SPILL && upload->bytes >= files->config.bounds.stream;
     const dfs_time_ns until = upload->began_at + SLOW_UPLOAD_NS;

@@ -34,10 +34,6 @@ static bool retry_slices(const struct files_upload *upload, enum dfs_status stat
     struct files_dirty *dirty = upload->dirty;
     const bool may_be_unsynced = status == DFS_NOT_FOUND && dirty->reuse == FILES_REUSE_ALL;
 
-    if (upload->is_patch && status == DFS_REFUSED) {
-        dirty->files->lacks_extents = true;
-        return true;
-    }
     if (may_be_unsynced)
         dirty->reuse = FILES_REUSE_SYNCED;
     return may_be_unsynced;

@@ -1,8 +1,7 @@
 /*
- * strategy.h - how a dirty file is uploaded. Each attempt uses the strategy that fits its machine and its cluster:
+ * strategy.h - how a dirty file is uploaded:
  *
- *     patches      a mount in a cluster with extents, as every recommended one is (patch.c)
- *     blocks       a mount in a cluster without extents (blocks.c)
+ *     patches      a mount (patch.c)
  *     library      libdfs, which may have to commit by path (library.c)
  */
 #ifndef DFS_CORE_FILES_COMMIT_STRATEGY_H
@@ -21,15 +20,11 @@ struct files_strategy {
 };
 
 extern const struct files_strategy dfs_files_by_patches;
-extern const struct files_strategy dfs_files_by_blocks;
 extern const struct files_strategy dfs_files_by_library;
 
-/* A mount changes its strategy when the cluster's features are enabled. */
 static inline const struct files_strategy *dfs_files_strategy(const struct dfs_files *files)
 {
-    if (!dfs_files_names_entries(files))
-        return &dfs_files_by_library;
-    return files->lacks_extents ? &dfs_files_by_blocks : &dfs_files_by_patches;
+    return dfs_files_names_entries(files) ? &dfs_files_by_patches : &dfs_files_by_library;
 }
 
 #endif

@@ -85,7 +85,7 @@ void dfs_files_take_commit(struct files_upload *upload, const struct dfs_m_put_d
     dfs_files_truncation_end(dirty, true);
     dirty->stream.is_long = false;
     dirty->failed = 0;
-    dirty->has_stored_much = is_durable && !files->lacks_extents && sent_bytes >= files->config.bounds.stream;
+    dirty->has_stored_much = is_durable && sent_bytes >= files->config.bounds.stream;
     dirty->tail_merge = FILES_TAIL_MERGE_ALLOWED;
     dirty->conflicts = 0;
     upload->has_edits = false;

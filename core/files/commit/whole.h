@@ -1,7 +1,7 @@
 /*
  * whole.h - plans that send whole blocks, so that the version needs no slices. Each returns as a strategy's `plan`.
  *
- * Appends, tiny files and files that were completely rewritten are stored in this way in every cluster.
+ * Appends, tiny files and files that were completely rewritten are stored in this way.
  */
 #ifndef DFS_CORE_FILES_COMMIT_WHOLE_H
 #define DFS_CORE_FILES_COMMIT_WHOLE_H
@@ -14,9 +14,6 @@ bool dfs_files_may_reuse(const struct files_dirty *dirty);
 
 /* Whether the next upload is a commit that only adds blocks at the end. */
 bool dfs_files_whole_appends(const struct files_dirty *dirty);
-
-/* Whether sending all of the file is cheaper than asking for its layout. */
-bool dfs_files_whole_is_small(const struct files_dirty *dirty);
 
 /* The appended bytes, and sometimes the small blocks before them. */
 enum dfs_edit dfs_files_whole_plan_append(struct files_dirty *dirty, struct files_plan *ret_plan);

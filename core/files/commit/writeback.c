@@ -3,10 +3,10 @@
 #include "core/base/assert.h"
 #include "core/files/cache/refresh.h"
 #include "core/files/cache/session.h"
-#include "core/files/commit/blocks.h"
 #include "core/files/commit/failure.h"
 #include "core/files/commit/outcome.h"
 #include "core/files/commit/phase.h"
+#include "core/files/commit/policy.h"
 #include "core/files/commit/private/stream.h"
 #include "core/files/commit/private/truncation.h"
 #include "core/files/commit/private/unpark.h"
@@ -37,12 +37,7 @@ static void prepared(struct files_request *request, enum dfs_status status, cons
     struct files_dirty *dirty = dfs_container_of(request, struct files_preparation, base)->dirty;
 
     dirty->preparing = NULL;
-    /* Without a session, libdfs commits by path. */
-    const bool is_handled =
-        !dfs_files_names_entries(dirty->files) &&
-        (status == DFS_REFUSED ? dirty->files->session.is_refused : dfs_files_by_path_takes_over(dirty, status));
-
-    if (status != DFS_OK && !is_handled) {
+    if (status != DFS_OK && !dfs_files_by_path_takes_over(dirty, status)) {
         dirty->fill_status = status;
         (void)snprintf(dirty->fill_words, sizeof dirty->fill_words, "%s",
                        words != NULL ? words : dfs_status_words(status));
@@ -91,7 +86,7 @@ static void upload_begin(struct files_dirty *dirty)
     if (kind == DFS_EDIT_NONE)
         return;
     dfs_files_phase_set_tail_merge(dirty, kind == DFS_EDIT_CHANGE && dfs_files_policy_only_appends(dirty) &&
-                                              (plan.appended > 0 || dfs_files_appends_by_rewriting(dirty)));
+                                              plan.appended > 0);
     if (has_bytes(dirty, &plan)) {
         const bool is_optional = kind == DFS_EDIT_SPILL && !dfs_files_policy_is_heavy(dirty);
         /* What a spill drops from the stage cannot be sent again for an fsync. */

@@ -85,7 +85,7 @@ static void writer_free(struct writer *writer)
 
 /* Messages --------------------------------------------------------------------------------------------------------- */
 
-/* A refusal, as by an older server, is final. If an answer or a withdrawal is lost, the server recalls again. */
+/* A refusal is final. If an answer or a withdrawal is lost, the server recalls again. */
 static void on_sent(struct files_call *call, const struct dfs_client_result *result)
 {
     struct writer *writer = dfs_container_of(call, struct writer, call);

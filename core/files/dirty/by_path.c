@@ -6,15 +6,14 @@
 
 /* When an account has too many sessions, its libdfs programs end each other's. They must still be able to commit. */
 #define SESSIONS_LOST_MAX 2
-/* A metadata server of 0.3 refuses a reserved name for as long as the mount keeps its file open. */
+/* Whatever keeps taking the name without showing up in a lookup must not hold the program forever. */
 #define HIDDEN_CONFLICTS_MAX 16
 
 bool dfs_files_by_entry(const struct files_dirty *dirty)
 {
     const struct dfs_files *files = dirty->files;
 
-    return dfs_files_names_entries(files) ||
-           (dirty->node->entry != 0 && !dirty->by_path.falls_back && !files->session.is_refused);
+    return dfs_files_names_entries(files) || (dirty->node->entry != 0 && !dirty->by_path.falls_back);
 }
 
 /* The ranges of a deleted file mean nothing in another file that has its path. */

@@ -1,7 +1,7 @@
 /*
  * by_path.h - the commits that cannot name their file by its entry.
  *
- * A mount never needs them. libdfs commits by path if the file is new, if the metadata server refuses it a session, or
+ * A mount never needs them. libdfs commits by path if the file is new, if it keeps losing its session, or
  * if the file has no name left that the account may write. The path is the one by which the file was last opened.
  *
  * The last replacement of a path wins, but changes no other name of an unrelated file. Appends go to whatever file is

@@ -315,14 +315,10 @@ static bool leaves_room_for_fills(const struct dfs_files *files, uint64_t bytes)
 
 bool dfs_files_dirty_fits(const struct files_dirty *dirty, uint64_t end)
 {
-    const struct dfs_files *files = dirty->files;
     const uint64_t stored = dirty->base_bytes == 0              ? 0
                             : dfs_files_dirty_is_spilled(dirty) ? dirty->spill.blocks
                                                                 : dirty->node->blocks;
 
-    if (files->lacks_extents)
-        return end / DFS_BLOCKS_PER_FILE_MAX <
-               (files->session.block_bytes != 0 ? files->session.block_bytes : DFS_BLOCK_BYTES_MAX);
     return end <= INT64_MAX && stored + 2 * dirty->edits.written.all.count < SLICES_MAX;
 }
 

@@ -248,7 +248,7 @@ static inline bool dfs_files_dirty_may_rebase(const struct files_dirty *dirty)
 {
     const struct dfs_files *files = dirty->files;
 
-    return dfs_files_merges_edits(files) && !files->config.has_writeback_cache && !files->lacks_extents &&
+    return dfs_files_merges_edits(files) && !files->config.has_writeback_cache &&
            dirty->spill.state != FILES_SPILL_FIXED;
 }
 

@@ -19,7 +19,7 @@ struct files_plan {
     struct dfs_client_part *parts; /* of the PUT */
     uint32_t appended;             /* the last so many parts hold the appended bytes */
     uint32_t parts_count;          /* 0: the whole file is sent */
-    /* With extents (patch.h), instead of parts. Of `edit`, only the fields about patches are set. */
+    /* For patch.h, instead of parts. Of `edit`, only the fields about patches are set. */
     bool is_patch;
     struct dfs_w_patch *patches;
     uint32_t patches_count;

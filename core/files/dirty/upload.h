@@ -38,8 +38,6 @@ struct files_upload {
     uint64_t size_bytes;          /* of the file */
     struct dfs_id rewrites;       /* the base, if unchanged bytes of it are sent; or zeros */
     uint64_t change;
-
-    struct dfs_m_put_done reply; /* without its texts, while `call` asks whether the file still has a name */
 };
 
 /* Whether it makes or changes a version that consists of slices. */

@@ -211,11 +211,6 @@ void dfs_files_cargo_carry(struct files_codec *codec, struct files_dirty *dirty)
     }
 }
 
-bool dfs_files_cargoes_exist(const struct dfs_files *files)
-{
-    return files->cargoes != NULL && files->cargoes->bytes > 0;
-}
-
 void dfs_files_cargoes_drop(struct dfs_files *files)
 {
     if (files->cargoes == NULL)

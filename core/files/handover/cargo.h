@@ -20,7 +20,6 @@ void dfs_files_cargo_carry(struct files_codec *codec, struct files_dirty *dirty)
 /* Stages a loaded cargo, if the file has one. Bytes that do not fit are reported as lost. */
 void dfs_files_cargo_unload(struct files_dirty *dirty);
 
-bool dfs_files_cargoes_exist(const struct dfs_files *files);
 void dfs_files_cargoes_drop(struct dfs_files *files);  /* those that the stage is not using */
 void dfs_files_cargoes_close(struct dfs_files *files); /* after the stages have ended their work and were freed */
 

@@ -15,6 +15,9 @@
 /* The version that can hold fences and refused writes. */
 #define FILES_STATE_WITH_FAULTS 2
 
+/* The version that no longer says what the cluster and the kernel lack. */
+#define FILES_STATE_WITHOUT_FEATURES 3
+
 struct files_codec {
     struct dfs_files *files;
     bool loads;

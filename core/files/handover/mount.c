@@ -7,15 +7,21 @@
 
 #include <stdio.h>
 
+/* Returns a flag that only earlier versions have at this place. */
+static bool carry_earlier_flag(struct files_codec *codec)
+{
+    return codec->version < FILES_STATE_WITHOUT_FEATURES && dfs_files_carry(codec, 0, 1, "flag") != 0;
+}
+
 /* Omitted from dfs_files_config:
  *   options, which the caller passes again: client root ack durability outage stage_bytes memory_bytes uid gid keep_ns
  *     is_mount adopts_mode commits_all_by_time writes_behind cached_names host bounds cache_name squashes_root
- *     processes adopts_write_behind
+ *     processes adopts_write_behind has_acls
  *   only read at the start: follows_loss predecessor */
 static void carry_config(struct files_codec *codec, struct dfs_files_config *config)
 {
     CARRY(codec, config->is_posix);
-    CARRY(codec, config->has_acls);
+    (void)carry_earlier_flag(codec); /* has_acls */
     CARRY(codec, config->has_writeback_cache);
 }
 
@@ -147,7 +153,7 @@ static void carry_experience(struct files_codec *codec, struct dfs_client_experi
  *   of one process: env clock stages seed suspension is_dormant invalidations caller_pid
  *   idle: lost_names discards awaiting_discards blocked blocked_bytes due due_locks due_nodes released is_over
  *     drain is_stopping closing closing_timer stop
- *   assumed, or learned again: listed has_packs has_quotas cluster_writes_behind grown_bytes
+ *   assumed, or learned again: listed mode_change has_quotas cluster_writes_behind grown_bytes
  *   abandoned: compaction prefetch lock_parked ahead_bytes ahead readers guesses scans */
 static void carry_files(struct files_codec *codec, struct dfs_files *files)
 {
@@ -160,13 +166,16 @@ static void carry_files(struct files_codec *codec, struct dfs_files *files)
     CARRY(codec, files->handle_last);
     CARRY(codec, files->change_last);
     CARRY(codec, files->caller);
-    CARRY(codec, files->lacks_extents);
+    const bool lacked_extents = carry_earlier_flag(codec);
+
     CARRY(codec, files->stores_acls);
-    CARRY(codec, files->lacks_unnamed);
+    (void)carry_earlier_flag(codec); /* the server was too old for unnamed files */
     CARRY(codec, files->has_short_blocks);
     CARRY(codec, files->stores_async);
     carry_config(codec, &files->config);
     carry_session(codec, &files->session);
+    /* The suspension has renewed the session, so the flag is current. Without a session, the next one tells. */
+    (void)dfs_files_codec_expect(codec, !lacked_extents || files->session.id == 0, dfs_files_upgrade_words);
     carry_predecessor(codec, &files->predecessor);
     carry_queue(codec, &files->queue);
     carry_write_leases(codec, &files->write_leases);

@@ -348,7 +348,7 @@ static void refreshed(struct files_request *base, enum dfs_status status, const 
     base->node->lockers--;
     if (status == DFS_OK && base->node->is_frozen) {
         status = DFS_PRECONDITION_FAILED;
-        words = "another host has changed the file; open it again, or mount without --writeback";
+        words = "another host has changed the file; open it again, or mount without --kernel-batching";
     }
     if (status == DFS_OK) {
         dfs_files_reunite(base->files, base->node);

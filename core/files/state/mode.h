@@ -1,7 +1,8 @@
 /*
- * mode.h - all that differs between a default mount and one with `is_posix`.
+ * mode.h - all that differs between the private mode and the posix mode.
  *
- * By default, what one open writes is private until its commit, and readers keep a content that another host replaces.
+ * In the private mode, what one open writes is hidden until its commit, and readers keep a content that another host
+ * replaces.
  * With `is_posix` the private period is as short as possible, and every descriptor follows what mounts do to its inode.
  */
 #ifndef DFS_CORE_FILES_STATE_MODE_H

@@ -133,7 +133,7 @@ void dfs_files_stream_before_hole(struct files_dirty *dirty, uint64_t to)
     /* The writeback cache reorders writes, so its small holes are filled soon. */
     const uint64_t ignored = files->config.has_writeback_cache ? files->config.bounds.stream : DFS_CHUNK_BYTES;
 
-    if (dirty->phase != FILES_DIRTY_STREAMING || files->lacks_extents || to <= dirty->size_bytes + ignored)
+    if (dirty->phase != FILES_DIRTY_STREAMING || to <= dirty->size_bytes + ignored)
         return;
     if (dirty->stream.sent_to == 0 && !may_keep_stream(dirty))
         stream_abort(dirty);

@@ -67,9 +67,5 @@ static bool take_back(struct files_dirty *dirty)
 
 bool dfs_files_unpark(struct files_dirty *dirty)
 {
-    /* Clients of 0.1 must be able to read a small file, so it must not consist of a spill's blocks. */
-    if (dirty->spill.state == FILES_SPILL_PARKED && dirty->upload == NULL && dirty->files->lacks_extents &&
-        dfs_files_policy_wants_commit(dirty) && dirty->size_bytes <= dirty->files->config.bounds.whole)
-        dirty->spill.state = FILES_SPILL_RETURNING;
     return dirty->spill.state != FILES_SPILL_RETURNING || dirty->upload != NULL || take_back(dirty);
 }
