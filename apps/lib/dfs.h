@@ -386,9 +386,14 @@ enum dfs_status dfs_get_stream(struct dfs *dfs, const char *path, dfs_writer *wr
  * An open file keeps the version that was current when it was opened, even if others replace, rename or delete it. It
  * also survives the emptying of the trash, provided that the program calls the library at least once a minute.
  *
- * A commit follows the file through renames. Appends go after those of other programs, which the open file then shows.
- * If the file was deleted, the commit goes to the path by which it was opened, with the same mode and owner: appends
- * continue the file at that path, or begin a new one.
+ * A commit follows the file through renames, and keeps what other programs have written to other ranges, unless you
+ * have truncated the file to zero bytes. Appends go after those of other programs. The open file then shows both.
+ * If you write an empty or new file beyond the space for `cache`, and another program commits to it first, your commit
+ * fails with DFS_PRECONDITION_FAILED.
+ *
+ * If the file was deleted, the commit goes to the path by which it was opened, with the same mode and owner. Appends
+ * continue the file at that path, or begin a new one. If another file is there, other writes replace it only if you
+ * have truncated yours to zero bytes, and otherwise fail with DFS_PRECONDITION_FAILED.
  */
 struct dfs_file;
 
@@ -401,9 +406,9 @@ struct dfs_file;
 #define DFS_OPEN_EXCLUSIVE 8u
 #define DFS_OPEN_TRUNCATE 16u /* start with an empty file */
 #define DFS_OPEN_APPEND 32u   /* write at the end of the file, ignoring `offset` */
-/* Commit only the ranges that you have written, so that other programs' changes to the rest of the file survive. The
- * open file then shows them. Uncommitted writes must fit into `cache`. Descriptors of one connection that write the
- * same version all follow the first one's choice. Since 0.5. */
+/* Keep all uncommitted writes in `cache`, so that they can always be merged with those of other programs. A write that
+ * does not fit fails. Descriptors of one connection that write the same version all follow the first one's choice.
+ * Since 0.5. */
 #define DFS_OPEN_MERGE 64u
 
 /*

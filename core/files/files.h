@@ -188,7 +188,7 @@ struct dfs_files_access {
     bool truncates;
     bool syncs;           /* O_DSYNC, for COPY; after a WRITE, the caller sends SYNC */
     bool is_unprivileged; /* truncating clears set-user-ID, and set-group-ID if the group may execute the file */
-    bool merges; /* libdfs: commits keep what others have written to other ranges, as those of a mount always do */
+    bool merges; /* libdfs: nothing is streamed, so that a commit can always be applied to what others have written */
 };
 struct dfs_files_make {
     uint64_t parent;

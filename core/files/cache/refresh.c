@@ -14,6 +14,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#define OTHER_FILE_WORDS \
+    "cannot save the changes: another file has taken the place of the open one; open it again, or truncate it to " \
+    "replace that file"
+
 /* The first commit replaces such a ctime with its own, even an earlier one (core/meta/content/dates.c). */
 static bool is_provisional(const struct files_sighting *seen)
 {
@@ -388,25 +392,31 @@ void dfs_files_observe_discard(struct dfs_files *files, struct files_node *node)
 
 /* Asking ----------------------------------------------------------------------------------------------------------- */
 
-/* A commit of libdfs has looked at its file, or at its path. Appends and merged edits go to what it has found. */
-static void catch_up(struct files_request *request, const struct files_sighting *seen)
+/* A commit of libdfs has looked at its file, or at its path. Appends and merged edits go to what it has found.
+ * false: the commit must fail. */
+static bool catch_up(struct files_request *request, const struct files_sighting *seen)
 {
     struct dfs_files *files = request->files;
     struct files_node *node = request->node;
     struct files_dirty *dirty = node->dirty;
+    const bool is_by_path = request->session == 0;
     /* A version that was moved or restored has the same file ID, but another number and perhaps another entry. */
-    const bool differs = !dfs_id_equal(&seen->item->file, &node->file) || seen->item->version != node->version;
+    const bool has_same_content = dfs_id_equal(&seen->item->file, &node->file);
+    const bool differs = !has_same_content || seen->item->version != node->version;
 
     DFS_ASSERT(dirty != NULL);
     /* Otherwise the result would depend on whether somebody still keeps the deleted file open. */
-    if (node->merges && seen->state->is_removed != 0 && dfs_files_edits_have_offsets(&dirty->edits))
+    if (seen->state->is_removed != 0 && dfs_files_edits_have_offsets(&dirty->edits))
         (void)dfs_files_by_path_takes_over(dirty, DFS_NOT_FOUND);
-    if (!dfs_files_commits_whole(dirty, &dirty->edits) && differs) {
+    const bool is_same_file = is_by_path && (seen->item->entry == node->entry || has_same_content);
+    const bool applies =
+        !dfs_files_commits_whole(dirty, &dirty->edits) || (is_same_file && dfs_files_by_path_edits_ranges(dirty));
+
+    if (applies && differs && !dfs_files_dirty_is_spilled(dirty)) {
         dfs_files_node_promote(&files->nodes, node, seen->item->entry);
         follow(files, node, seen);
     }
-    if (request->session == 0)
-        dfs_files_by_path_found(dirty, seen->item->entry);
+    return !is_by_path || dfs_files_by_path_found(dirty, seen->item->entry);
 }
 
 static void root_seen(struct dfs_files *files, const struct files_sighting *seen)
@@ -524,7 +534,7 @@ static void on_looked(struct files_call *call, const struct dfs_client_result *r
         node->dirty->unreserved_at = request->asked_at;
     if (result->status == DFS_NOT_FOUND && request->refresh == FILES_REFRESH_CONFLICT && request->session == 0 &&
         !dfs_files_names_entries(files)) {
-        dfs_files_by_path_found(node->dirty, 0);
+        (void)dfs_files_by_path_found(node->dirty, 0);
         request->go(request, DFS_OK, NULL);
         return;
     }
@@ -540,14 +550,18 @@ static void on_looked(struct files_call *call, const struct dfs_client_result *r
         request->go(request, DFS_NOT_A_FOLDER, NULL);
         return;
     }
-    if (node == files->nodes.root)
+    if (node == files->nodes.root) {
         root_seen(files, &seen);
-    else if (dfs_files_names_entries(files))
+    } else if (dfs_files_names_entries(files)) {
         entry_seen(request, looked, &seen);
-    else if (request->refresh == FILES_REFRESH_CONFLICT)
-        catch_up(request, &seen);
-    else if (looked->item.entry == node->entry && dfs_id_equal(&looked->item.file, &node->file))
+    } else if (request->refresh == FILES_REFRESH_CONFLICT) {
+        if (!catch_up(request, &seen)) {
+            request->go(request, DFS_PRECONDITION_FAILED, OTHER_FILE_WORDS);
+            return;
+        }
+    } else if (looked->item.entry == node->entry && dfs_id_equal(&looked->item.file, &node->file)) {
         take(node, &seen);
+    }
     if (request->refresh == FILES_REFRESH_CONTENT && dfs_files_node_is_behind(node) && node->dirty != NULL &&
         is_idle_soon(node->dirty)) {
         DFS_MARK(&files->adapter.env, MOUNT_REFRESH_AWAITS_COMMIT);

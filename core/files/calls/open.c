@@ -492,12 +492,14 @@ static void create_here(struct open *open)
         return;
     }
     open->base.other = dfs_files_node_use(node);
-    open->access.truncates = false;
     node->is_exclusive = open->make.exclusive;
     node->attributes.modified_ns = files->clock.wall;
     dfs_files_node_place(&files->nodes, node, &open->name);
     dfs_files_dirty_set(dfs_files_dirty_of(files, node), DFS_SETS_MODE | DFS_SETS_UID | DFS_SETS_GID, &attributes);
     node->dirty->dated_change = node->dirty->change;
+    if (open->access.truncates) /* it is not mixed with a file that another program creates meanwhile */
+        dfs_files_origin_on_create(node->dirty, true);
+    open->access.truncates = false;
     opened(open, node, true);
 }
 

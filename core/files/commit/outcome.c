@@ -8,6 +8,7 @@
 #include "core/files/commit/policy.h"
 #include "core/files/commit/strategy.h"
 #include "core/files/commit/success.h"
+#include "core/files/dirty/by_path.h"
 #include "core/files/dirty/origin.h"
 #include "core/files/state/suspension.h"
 
@@ -31,6 +32,13 @@ static bool outlasts(const struct files_upload *upload, const struct dfs_client_
     if (result->may_be_committed)
         return is_expired && upload->size_bytes <= upload->edits.append_from;
     return is_expired || dfs_client_is_outage(result->status);
+}
+
+static bool has_lost_race(const struct files_dirty *dirty, enum dfs_status status)
+{
+    const bool is_conflict = status == DFS_PRECONDITION_FAILED || (status == DFS_EXISTS && !dirty->node->is_exclusive);
+
+    return is_conflict && dfs_files_by_path_edits_ranges(dirty);
 }
 
 void dfs_files_outcome_fail(struct files_upload *upload, const struct dfs_client_result *result)
@@ -68,6 +76,10 @@ void dfs_files_outcome_fail(struct files_upload *upload, const struct dfs_client
                   "this mount was disconnected from the metadata server"
                 : "cannot save the changes: another host has also changed the file, and these changes cannot be merged "
                   "with that; lock the file before writing, or use the posix mode");
+    else if (!is_again && has_lost_race(dirty, result->status))
+        dfs_files_fail(dirty, DFS_PRECONDITION_FAILED,
+                       "cannot save the changes: another program has also written the file, and these changes have "
+                       "outgrown the cache, so they cannot be merged; sync more often, or truncate the file first");
     else if (!is_again)
         dfs_files_fail(dirty, result->status, result->words);
 }

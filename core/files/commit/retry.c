@@ -23,8 +23,7 @@ bool dfs_files_retry_conflict(const struct files_upload *upload)
     /* Edits that have left the stage can be applied to another version only from a spill. */
     if (dfs_files_dirty_is_spilled(dirty) && dfs_files_dirty_may_rebase(dirty))
         dirty->spill.state = FILES_SPILL_CONFLICTED;
-    dirty->is_behind =
-        !dfs_files_dirty_is_spilled(dirty) && (dirty->stream.sent_to == 0 || !dfs_files_merges_edits(dirty->files));
+    dirty->is_behind = !dfs_files_dirty_is_spilled(dirty) && dirty->stream.sent_to == 0;
     return dirty->is_behind || dirty->spill.state == FILES_SPILL_CONFLICTED;
 }
 

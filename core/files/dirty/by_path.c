@@ -19,10 +19,9 @@ bool dfs_files_by_entry(const struct files_dirty *dirty)
 /* The ranges of a deleted file mean nothing in another file that has its path. */
 bool dfs_files_commits_whole(const struct files_dirty *dirty, const struct files_edits *edits)
 {
-    const bool merges = dirty->node->merges && !dfs_files_edits_replace(edits) && !dirty->by_path.falls_back &&
-                        dirty->by_path.seen != FILES_PATH_OTHER;
-
-    return !dfs_files_merges_edits(dirty->files) && dfs_files_edits_have_offsets(edits) && !merges;
+    if (dfs_files_merges_edits(dirty->files) || !dfs_files_edits_have_offsets(edits))
+        return false;
+    return dfs_files_edits_replace(edits) || (dirty->by_path.falls_back && dirty->by_path.seen != FILES_PATH_SAME_FILE);
 }
 
 bool dfs_files_by_path_claims_name(const struct files_node *node)
@@ -79,18 +78,32 @@ static void start_over(struct files_dirty *dirty)
     dfs_files_wake(&dirty->waiting, DFS_OK, NULL);
 }
 
-void dfs_files_by_path_found(struct files_dirty *dirty, uint64_t entry)
+static bool has_spilled_appends(const struct files_dirty *dirty)
+{
+    return dfs_files_dirty_is_spilled(dirty) && dirty->by_path.has_spilled_appends;
+}
+
+bool dfs_files_by_path_edits_ranges(const struct files_dirty *dirty)
+{
+    return !dfs_files_names_entries(dirty->files) && dfs_files_edits_have_offsets(&dirty->edits) &&
+           !dfs_files_edits_replace(&dirty->edits) && !has_spilled_appends(dirty);
+}
+
+bool dfs_files_by_path_found(struct files_dirty *dirty, uint64_t entry)
 {
     DFS_ASSERT(!dfs_files_names_entries(dirty->files) && dirty->upload == NULL);
     dirty->by_path.seen = entry == dirty->node->entry ? FILES_PATH_SAME_FILE : FILES_PATH_OTHER;
     if (entry == dirty->node->entry || !dfs_files_has_changes(dirty->node))
-        return;
+        return true;
+    if (entry != 0 && dfs_files_by_path_edits_ranges(dirty))
+        return false;
     dirty->edits.sets |= DFS_SETS_MODE | DFS_SETS_UID | DFS_SETS_GID;
     /* The group bits may be the mask of an ACL, which the other file does not get. */
     if (dirty->files->stores_acls && dirty->node->state.has_xattrs != 0)
         dirty->node->attributes.mode &= ~070u | dirty->node->attributes.mode << 3;
     if (entry == 0 && !dfs_files_edits_have_offsets(&dirty->edits))
         start_over(dirty);
+    return true;
 }
 
 void dfs_files_by_path_plan(const struct files_dirty *dirty, struct files_plan_input *input)
@@ -116,15 +129,19 @@ bool dfs_files_by_path_may_race(struct files_dirty *dirty, enum dfs_status statu
 void dfs_files_by_path_address(const struct files_node *node, const struct files_edits *edits,
                                struct dfs_client_put *put)
 {
+    const struct files_dirty *dirty = node->dirty;
+    const bool replaces = dfs_files_edits_replace(edits);
+    const bool is_new = node->entry == 0 && (node->is_exclusive || !replaces);
+    const bool is_recreated = !replaces && dfs_files_commits_whole(dirty, edits);
+
     put->in_folder = true;
-    if ((dfs_files_dirty_is_spilled(node->dirty) && node->dirty->by_path.has_spilled_appends) ||
-        (node->entry == 0 && (node->is_exclusive || !dfs_files_commits_whole(node->dirty, edits)))) {
+    if (is_new || is_recreated || has_spilled_appends(dirty)) {
         put->precondition = DFS_IF_ABSENT;
         put->fills_reservation = !node->is_exclusive;
-    } else if (!dfs_files_commits_whole(node->dirty, edits)) {
+    } else if (replaces) {
+        put->separates_links = dirty->by_path.seen == FILES_PATH_OTHER;
+    } else {
         put->precondition = DFS_IF_VERSION;
         put->if_version = node->version;
-    } else {
-        put->separates_links = node->dirty->by_path.seen == FILES_PATH_OTHER;
     }
 }

@@ -4,9 +4,10 @@
  * A mount never needs them. libdfs commits by path if the file is new, if it keeps losing its session, or
  * if the file has no name left that the account may write. The path is the one by which the file was last opened.
  *
- * The last replacement of a path wins, but changes no other name of an unrelated file. Appends go to whatever file is
- * at the path, or else begin a new one, so no byte is stored twice. A file that is made this way keeps the mode and
- * the owner of the open one.
+ * Only a file that its program has truncated to zero bytes replaces what is at the path, and changes no other name of
+ * an unrelated file. Other writes at an offset create the deleted file again, and fail if another one has its path.
+ * Appends go to whatever file is at the path, or else begin a new one, so no byte is stored twice. A file that is made
+ * this way keeps the mode and the owner of the open one.
  */
 #ifndef DFS_CORE_FILES_DIRTY_BY_PATH_H
 #define DFS_CORE_FILES_DIRTY_BY_PATH_H
@@ -35,8 +36,12 @@ void dfs_files_by_path_end(struct files_dirty *dirty);           /* the commit h
 /* Whether the commit must first look at what is at its path. */
 bool dfs_files_by_path_must_look(const struct files_dirty *dirty);
 
-/* That lookup has found this entry; 0: nothing. Appends to a file that was found must have been rebased on it. */
-void dfs_files_by_path_found(struct files_dirty *dirty, uint64_t entry);
+/* Whether libdfs has written at offsets without replacing the file, so that it must keep others' changes or fail. */
+bool dfs_files_by_path_edits_ranges(const struct files_dirty *dirty);
+
+/* That lookup has found this entry; 0: nothing. Changes that apply to what was found must have been rebased on it.
+ * false: the commit would erase another file, and must fail. */
+bool dfs_files_by_path_found(struct files_dirty *dirty, uint64_t entry);
 
 /* Adapts the plan: the server cannot move appended blocks, and no session has told the cluster's block size. */
 void dfs_files_by_path_plan(const struct files_dirty *dirty, struct files_plan_input *input);
