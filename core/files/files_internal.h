@@ -248,6 +248,7 @@ struct dfs_files {
     uint64_t grown_bytes;                /* by which writes have extended any files */
     bool cluster_writes_behind;          /* its setting write_behind is on */
     bool has_quotas;                     /* as in RENEWED */
+    dfs_time_ns quota_refused_at;        /* of a write or an upload; 0: never */
     struct files_suspension *suspension; /* NULL: no handover is being prepared */
     struct files_cargoes *cargoes;       /* handover/cargo.h; NULL: there have been none */
     bool is_dormant;                     /* it was restored, and has had no command yet */

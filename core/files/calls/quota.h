@@ -2,8 +2,9 @@
  * quota.h - fails a write that a quota will refuse, because programs often ignore the result of close.
  *
  * The replies to a creation and to a commit tell how large the file may become. If there are quotas, a write asks the
- * metadata server when that figure is old, or when this mount may have used up the room. Other hosts can still do so
- * before the commit, which then fails.
+ * metadata server when that figure is old, when any quota has refused this mount since, or when this mount may have
+ * used up the room. An overwrite counts only for the account's quota, and asks only in the first two cases. Other hosts
+ * can still use up the room before the commit, which then fails.
  */
 #ifndef DFS_CORE_FILES_CALLS_QUOTA_H
 #define DFS_CORE_FILES_CALLS_QUOTA_H

@@ -238,6 +238,21 @@ static enum dfs_status refusal_of(const struct write *write, struct files_dirty 
     return dfs_files_space_lacks(files, dirty->edits.written.bytes + write->wanted.bytes) ? DFS_NO_SPACE : DFS_OK;
 }
 
+/* A private file must not appear without the refused bytes. One that the timer commits appears in parts anyway, so its
+ * accepted writes must still be stored. */
+static void note_refused(const struct write *write, struct files_dirty *dirty, enum dfs_status status)
+{
+    const bool begins_file = !write->wanted.appends && dirty->node->state.is_reserved != 0;
+
+    if (!dfs_files_runs_always(dirty->files) || dfs_files_policy_is_timed(dirty))
+        return;
+    if (!begins_file && !dfs_files_edits_have_offsets(&dirty->edits))
+        return;
+    dirty->has_refused_write = true;
+    if (status == DFS_QUOTA_EXCEEDED) /* so that the close names the same cause */
+        dirty->refusal = status;
+}
+
 static void note_waiting_for_room(struct write *write)
 {
     struct dfs_files *files = write->base.files;
@@ -318,10 +333,8 @@ static void try_write(struct files_request *request, enum dfs_status status, con
         status = refusal_of(write, dirty);
         words = status != DFS_OK ? dfs_files_refusal_words(status) : words;
     }
-    /* A file that the timer commits appears in parts anyway, so its accepted writes must still be stored. */
-    if ((status == DFS_NO_SPACE || status == DFS_QUOTA_EXCEEDED) && dfs_files_runs_always(files) &&
-        dfs_files_edits_have_offsets(&dirty->edits) && !dfs_files_policy_is_timed(dirty))
-        dirty->has_refused_write = true;
+    if (dfs_files_is_refusal(status))
+        note_refused(write, dirty, status);
     if (status == DFS_OK &&
         (placed.offset > SIZE_MAX_BYTES - placed.bytes || !dfs_files_dirty_fits(dirty, placed.offset + placed.bytes)))
         status = DFS_TOO_LARGE;

@@ -89,8 +89,10 @@ void dfs_files_outcome_note_refusal(struct files_dirty *dirty, enum dfs_status s
     dirty->refusal = dfs_files_is_refusal(status) ? status : DFS_OK;
     if (dirty->refusal == DFS_OK)
         dirty->refuses_until = 0;
-    if (dirty->refusal == DFS_QUOTA_EXCEEDED)
+    if (dirty->refusal == DFS_QUOTA_EXCEEDED) {
         dirty->files->has_quotas = true;
+        dirty->files->quota_refused_at = dirty->files->clock.now;
+    }
 }
 
 void dfs_files_outcome_take(struct files_upload *upload, const struct dfs_client_result *result)

@@ -44,12 +44,6 @@ static inline bool dfs_files_mode_times_all(const struct dfs_files *files)
     return files->config.is_posix || files->config.commits_all_by_time;
 }
 
-/* Whether a write is checked against the quotas. A private file that is refused does not appear at all. */
-static inline bool dfs_files_mode_checks_quotas(const struct dfs_files *files)
-{
-    return files->config.is_posix;
-}
-
 /* Whether large changes are streamed or spilled. Otherwise they are committed in parts. */
 static inline bool dfs_files_mode_uploads_privately(const struct dfs_files *files)
 {
