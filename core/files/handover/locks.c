@@ -65,7 +65,7 @@ static void carry_wanted(struct files_codec *codec, struct dfs_files_lock *wante
 
 /* Omitted from files_lock_request:
  *   rebuilt: locks traced
- *   unused while it waits: caller status commit_to before */
+ *   unused while it waits: caller status commit_to before enters_database leaves_database */
 static void carry_wait(struct files_codec *codec, struct files_lock_request *request)
 {
     CARRY(codec, request->base.id);

@@ -5,12 +5,14 @@
 #include "core/env/derived.h"
 #include "core/env/marks.h"
 #include "core/files/state/barrier.h"
+#include "core/files/locks/database.h"
 #include "core/files/locks/owners.h"
 #include "core/files/dirty/pages.h"
 #include "core/files/cache/refresh.h"
 #include "core/files/cache/session.h"
 #include "core/files/commit/failure.h"
 #include "core/files/commit/writeback.h"
+#include "core/wire/wal_index.h"
 
 #define WAITS_MAX 1024
 
@@ -368,6 +370,15 @@ static void refreshed(struct files_request *base, enum dfs_status status, const 
     end_status(base, status == DFS_NOT_FOUND ? DFS_PRECONDITION_FAILED : status, words);
 }
 
+static void refresh_database(struct files_request *base, enum dfs_status status, const char *words)
+{
+    base->go = refreshed;
+    if (status == DFS_OK && request_of(base)->enters_database)
+        dfs_files_database_refresh(base);
+    else
+        refreshed(base, status, words);
+}
+
 /* The lock's holder must see what this host has written through the node's twins. */
 static void commit_twins(struct files_request *base, enum dfs_status status, const char *words)
 {
@@ -382,7 +393,7 @@ static void commit_twins(struct files_request *base, enum dfs_status status, con
             return;
         }
     }
-    base->go = refreshed;
+    base->go = refresh_database;
     if (status == DFS_OK)
         dfs_files_refresh(base, FILES_REFRESH_CONTENT);
     else
@@ -405,6 +416,8 @@ static void grant(struct files_lock_request *request)
     owner->handle = request->wanted.handle;
     if (owner->ranges.count > 0 && request->wanted.range.type == DFS_LOCK_SHARED) /* it may be a downgrade */
         note_unlock(locks, owner);
+    request->enters_database = dfs_is_wal_range(&request->wanted.range) && dfs_files_is_wal_index(node) &&
+                               dfs_ranges_conflict(&locks->used, &DFS_WAL_LOCKS) == NULL;
     dfs_ranges_assign(&request->before, &owner->ranges);
     dfs_ranges_set(&owner->ranges, &request->wanted.range);
     owners_changed(locks);
@@ -626,7 +639,7 @@ static uint64_t last_change(const struct files_node *first)
     return last;
 }
 
-/* A dirty file of the entry with changes from before the request that are not committed; or NULL. */
+/* A dirty file that the lock guards, with changes from before the request that are not committed; or NULL. */
 static struct files_dirty *uncommitted(const struct files_lock_request *request)
 {
     const struct files_node *node = request->base.node;
@@ -636,7 +649,19 @@ static struct files_dirty *uncommitted(const struct files_lock_request *request)
             return node->dirty;
         node = dfs_files_node_sibling(node);
     } while (node != request->base.node);
+    if (request->leaves_database)
+        return dfs_files_database_uncommitted(request->base.files, node, request->commit_to);
     return NULL;
+}
+
+static bool leaves_database(const struct files_lock_request *request)
+{
+    const struct dfs_w_range *range = &request->wanted.range;
+
+    if (range->type != DFS_LOCK_NONE || range->lock_class != DFS_LOCK_POSIX)
+        return false;
+    return range->first <= DFS_WAL_LOCK_IN_USE && range->last >= DFS_WAL_LOCK_IN_USE &&
+           dfs_files_is_wal_index(request->base.node);
 }
 
 /* Commits the file, and then releases. If that fails, the next holder must not get the changes later. */
@@ -710,7 +735,8 @@ static void start(struct files_handle *handle, struct files_locks *locks, uint64
     request->wanted = *wanted;
     request->wanted.waits = wanted->waits && code == DFS_FILES_LOCK;
     request->caller = caller;
-    request->commit_to = last_change(handle->node);
+    request->leaves_database = leaves_database(request);
+    request->commit_to = request->leaves_database ? locks->files->change_last : last_change(handle->node);
     request->base.go = release;
     locks->uses++;
     /* An unlock promises a commit, so it must not succeed if the writes have been discarded. */

@@ -28,7 +28,9 @@ struct files_lock_request {
     struct dfs_ranges before;     /* the owner's ranges, in case the file cannot be refreshed */
     uint64_t ticket;
     dfs_time_ns begun_at;
-    dfs_time_ns ask_at; /* not before this; 0: it has never asked */
+    dfs_time_ns ask_at;   /* not before this; 0: it has never asked */
+    bool enters_database; /* it is this host's first lock on a WAL index (database.h) */
+    bool leaves_database; /* with it, its owner stops using one */
     uint8_t traced;
 };
 

@@ -13,6 +13,7 @@
 #include "core/meta/tree/read.h"
 #include "core/meta/tree/scope.h"
 #include "core/wire/snapshot.h"
+#include "core/wire/wal_index.h"
 
 /* A recall is lost with its connection. */
 #define RECALL_AGAIN_NS (250 * DFS_MILLISECONDS)
@@ -128,15 +129,31 @@ static void locks_assign(struct dfs_meta *meta, const struct dfs_m_lock *body, c
     meta_grant_trace(meta, from, hold, "lock");
 }
 
+static bool is_wal_lock(const struct dfs_meta *meta, const struct dfs_m_lock *body)
+{
+    if (!dfs_is_wal_range(body->wanted) || dfs_entry_is_past(body->entry))
+        return false;
+    const struct meta_version *version = meta_namespace_entry(meta->ns, body->entry);
+
+    DFS_ASSERT(version != NULL); /* or the request was refused */
+    if (version->path == 0)
+        return false;
+    const struct meta_path *name = meta_version_path(meta->ns, version);
+
+    return dfs_is_wal_index((struct dfs_text){name->text, name->text_bytes});
+}
+
 /* Finds a range of another session that excludes `wanted`, preferring one that is known to be in use. Recalls those
  * that may only be cached, and ends lapsed sessions. */
 static void find_conflict(struct dfs_meta *meta, const struct dfs_m_lock *body, struct dfs_m_locked *locked)
 {
+    const bool is_wal = is_wal_lock(meta, body);
+    const struct dfs_w_range wanted = is_wal ? DFS_WAL_LOCKS : *body->wanted;
     struct meta_hold *hold;
 
     for (uint64_t holder = 0; (hold = meta_holds_of_entry(meta->sessions, body->entry, holder)) != NULL;) {
         struct meta_session *session = meta_sessions_find(meta->sessions, hold->session);
-        const struct dfs_w_range *conflict = dfs_ranges_conflict(&hold->locks, body->wanted);
+        const struct dfs_w_range *conflict = dfs_ranges_conflict(&hold->locks, &wanted);
 
         holder = hold->session;
         if (holder == body->session || conflict == NULL)
@@ -147,8 +164,9 @@ static void find_conflict(struct dfs_meta *meta, const struct dfs_m_lock *body, 
         }
         const enum meta_grant_state from = meta_grant_state(hold);
 
+        /* If SQLite found a shared lock, it would trust the index, whose host may die before the next call. */
         if (locked->is_certain == 0)
-            locked->conflicts[0] = *conflict;
+            locked->conflicts[0] = is_wal ? wanted : *conflict;
         locked->conflicts_count = 1;
         locked->is_certain = locked->is_certain != 0 || hold->is_exact;
         if (!hold->is_exact && (hold->recalled_at == 0 || meta->now - hold->recalled_at >= RECALL_AGAIN_NS)) {
