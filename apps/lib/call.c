@@ -167,7 +167,6 @@ static bool take_client(struct lib_call *call, const struct dfs_client_result *f
     struct dfs *dfs = call->dfs;
 
     dfs->has_worked = dfs->has_worked || from->status == DFS_OK;
-    dfs->protocol = from->protocol;
     if (call->next != NULL && call->next(call, &from))
         return true;
     (void)lib_fault(&call->result.fault, from->status, from->words);

@@ -387,13 +387,14 @@ enum dfs_status dfs_get_stream(struct dfs *dfs, const char *path, dfs_writer *wr
  * also survives the emptying of the trash, provided that the program calls the library at least once a minute.
  *
  * A commit follows the file through renames, and keeps what other programs have written to other ranges, unless you
- * have truncated the file to zero bytes. Appends go after those of other programs. The open file then shows both.
+ * have truncated the file to zero bytes since the last commit. Appends go after those of other programs. The open file
+ * then shows both.
  * If you write an empty or new file beyond the space for `cache`, and another program commits to it first, your commit
  * fails with DFS_PRECONDITION_FAILED.
  *
  * If the file was deleted, the commit goes to the path by which it was opened, with the same mode and owner. Appends
- * continue the file at that path, or begin a new one. If another file is there, other writes replace it only if you
- * have truncated yours to zero bytes, and otherwise fail with DFS_PRECONDITION_FAILED.
+ * continue the file at that path, or begin a new one. If another file is there, other writes replace it only after
+ * such a truncation, and otherwise fail with DFS_PRECONDITION_FAILED.
  */
 struct dfs_file;
 

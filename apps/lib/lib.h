@@ -57,8 +57,6 @@ struct dfs {
     char *profile;                       /* NULL: no token is kept */
     char token[DFS_TOKEN_BYTES_MAX + 1]; /* as it stands there */
     bool has_worked;                     /* some call has succeeded, so there is a good token */
-    bool has_filled_holes;               /* a sparse file was uploaded in full, because the cluster lacks extents */
-    uint16_t protocol;                   /* of the metadata server, as of the last answer */
     struct dfs_list running;             /* calls that the machine has not answered */
     struct dfs_list answered;            /* calls that it has, and those that it never gets */
     struct dfs_list lent;                /* answered ones whose `read` or `write` still runs */

@@ -27,10 +27,11 @@ bool dfs_files_modes_are_known(const struct dfs_files *files, const struct files
 static uint32_t mode_without(struct dfs_text xattrs, uint32_t mode)
 {
     struct dfs_xattr acl;
+    const bool has_acl = dfs_xattrs_find(xattrs, DFS_XATTR_ACCESS_ACL, &acl);
 
-    if (!dfs_xattrs_find(xattrs, DFS_XATTR_ACCESS_ACL, &acl))
-        return mode;
-    return dfs_acl_is_valid(&acl) ? dfs_acl_mode_without(&acl, mode) : mode & ~GROUP_AND_OTHERS;
+    if (has_acl && !dfs_acl_is_valid(&acl))
+        return mode & ~GROUP_AND_OTHERS;
+    return has_acl ? dfs_acl_mode_without(&acl, mode) : mode;
 }
 
 void dfs_files_modes_narrow(const struct dfs_files *files, const struct files_node *node,

@@ -42,7 +42,6 @@ static void start(bool writes_behind)
     r.options.settings.block_min_bytes = defaults.block_min_bytes;
     r.options.settings.block_max_bytes = defaults.block_max_bytes;
     r.options.settings.frame_bytes = defaults.frame_bytes;
-    r.options.features = DFS_FEATURES_DEFAULT;
     r.config.ack = DFS_ACK_DEFAULT;
     r.config.durability = DFS_DURABILITY_DEFAULT;
     r.config.bounds = DFS_FILES_BOUNDS;

@@ -36,13 +36,6 @@ static const struct meta_version *version_of(const char *name)
     return meta_namespace_current(server()->ns, name, strlen(name));
 }
 
-static void enable_extents(void)
-{
-    const struct dfs_m_features enable = {DFS_FEATURES_DEFAULT};
-
-    assert_ok(host_end(host_begin(ann, DFS_CLIENT_FEATURES, &enable, sizeof enable)));
-}
-
 static struct host_ask *begin_clone(const char *path, const struct dfs_w_source *sources, uint32_t count,
                                     bool shares_all)
 {
@@ -151,12 +144,11 @@ static void start(void)
     r.options.bounds.meta_fsck_blocks = 1 + (int64_t)draw(20);
     files_rig_start(&r);
     if (seed % 4 != 0)
-        enable_extents();
-    for (uint32_t i = 0; i < FILES; i++) {
-        models[i].size = 1 + draw(FILE_BYTES);
-        bytes_make(models[i].bytes, models[i].size, i);
-        put_bytes(ann, names[i], models[i].bytes, models[i].size);
-    }
+        for (uint32_t i = 0; i < FILES; i++) {
+            models[i].size = 1 + draw(FILE_BYTES);
+            bytes_make(models[i].bytes, models[i].size, i);
+            put_bytes(ann, names[i], models[i].bytes, models[i].size);
+        }
 }
 
 static void run(void)
@@ -203,7 +195,6 @@ static void ten_thousand_whole_parts_share_their_block(void **state)
     static struct dfs_w_source sources[PARTS];
 
     (void)state;
-    enable_extents();
     assert_ok(host_put(ann, "a", "0123456789"));
     for (size_t i = 0; i < PARTS; i++) {
         sources[i] = (struct dfs_w_source){version_of("a")->file.id, 0, 10};
@@ -221,7 +212,6 @@ static void too_many_alternating_ranges_are_copied_together(void **state)
     static struct dfs_w_source sources[PARTS];
 
     (void)state;
-    enable_extents();
     assert_ok(host_put(ann, "a", "01"));
     for (size_t i = 0; i < 3; i++)
         sources[i] = (struct dfs_w_source){version_of("a")->file.id, 0, 2};
@@ -237,7 +227,6 @@ static void too_many_alternating_ranges_are_copied_together(void **state)
 static void a_clone_can_be_cancelled_at_any_step(void **state)
 {
     (void)state;
-    enable_extents();
     bytes_make(models->bytes, FILE_BYTES, 1);
     put_bytes(ann, "a", models->bytes, FILE_BYTES);
     const struct dfs_w_source source = {version_of("a")->file.id, 1, FILE_BYTES - 2};

@@ -87,8 +87,6 @@ static void change(const struct host_file *file)
 
 static void start(void)
 {
-    const struct dfs_m_features enable = {DFS_FEATURES_DEFAULT};
-
     files_rig_init(&r, seed);
     r.config.is_mount = seed % 4 != 0;
     r.config.durability = draw(3) == 0 ? DFS_DURABILITY_ASYNC : DFS_DURABILITY_SYNC;
@@ -104,7 +102,6 @@ static void start(void)
     r.options.bounds.meta_fragments = 16;
     r.options.bounds.meta_checkpoint_piece = 500;
     files_rig_start(&r);
-    assert_ok(host_end(host_begin(ann, DFS_CLIENT_FEATURES, &enable, sizeof enable)));
     memset(model, 0, sizeof model);
     model_bytes = draw(FILE_BYTES);
     bytes_make(model, model_bytes, 0);
@@ -218,15 +215,12 @@ static uint64_t slices_count(const char *path)
 
 static void start_mounts(void)
 {
-    const struct dfs_m_features enable = {DFS_FEATURES_DEFAULT};
-
     files_rig_init(&r, 1);
     r.config.is_mount = true;
     r.config.bounds.patches = DFS_PATCHES_MAX;
     r.config.bounds.compact = 10000;
     r.options.settings.trash_keep_ns = DFS_SECONDS;
     files_rig_start(&r);
-    assert_ok(host_end(host_begin(ann, DFS_CLIENT_FEATURES, &enable, sizeof enable)));
 }
 
 static void closed_files_are_compacted_although_another_host_edits_them(void **state)

@@ -5,7 +5,6 @@
 #include "core/base/cursor.h"
 #include "core/files/calls/listing.h"
 #include "core/files/dirty/dirty.h"
-#include "core/files/handover/cargo.h"
 #include "core/files/handover/leaves.h"
 #include "core/files/locks/owners.h"
 #include "net_sim/replace.h"
@@ -112,7 +111,7 @@ static void the_current_format_is_restored(void **state)
 
     (void)state;
     assert_is_sample(saved, bytes);
-    assert_int_equal(dfs_load_be32(saved + 4), 1);
+    assert_int_equal(dfs_load_be32(saved + 4), 3);
     write_golden(saved, bytes);
     dfs_free(saved);
 }
@@ -128,12 +127,31 @@ static size_t read_golden(uint32_t version, uint8_t ret_saved[SAMPLE_BYTES_MAX])
     return bytes;
 }
 
-static void format_1_is_restored(void **state)
+static void seal(uint8_t *saved, size_t bytes)
+{
+    dfs_store_be32(saved + bytes - 4, dfs_crc32c(0, saved, bytes - 4));
+}
+
+/* The samples of formats 1 and 2 are from a cluster without extents. This clears the flag that says so, which is the
+ * seventh byte after the leaves. */
+static size_t read_upgraded(uint32_t version, uint8_t ret_saved[SAMPLE_BYTES_MAX])
+{
+    const size_t bytes = read_golden(version, ret_saved);
+    uint8_t *lacks_extents = ret_saved + 16 + dfs_load_be32(ret_saved + 12) + 6;
+
+    assert_int_equal(*lacks_extents, 1);
+    *lacks_extents = 0;
+    seal(ret_saved, bytes);
+    return bytes;
+}
+
+static void released_formats_are_restored(void **state)
 {
     uint8_t saved[SAMPLE_BYTES_MAX];
 
     (void)state;
-    assert_is_sample(saved, read_golden(1, saved));
+    assert_is_sample(saved, read_upgraded(1, saved));
+    assert_is_sample(saved, read_golden(3, saved));
 }
 
 static void assert_has_refused_writes(const uint8_t *saved, size_t bytes)
@@ -141,13 +159,13 @@ static void assert_has_refused_writes(const uint8_t *saved, size_t bytes)
     struct dfs_files *files = dfs_files_restore(&offline_config, &offline_env, saved, bytes, words);
 
     assert_non_null(files);
-    assert_true(dfs_files_cargoes_exist(files));
+    assert_non_null(files->cargoes);
     assert_int_equal(dfs_files_handle_find(files, 1)->target->dirty->edits.written.bytes, strlen("refused"));
     assert_non_null(memmem(saved, bytes, "refused", strlen("refused")));
     dfs_files_free(files);
 }
 
-static void format_2_has_refused_writes(void **state)
+static void refused_writes_are_restored(void **state)
 {
     const struct dfs_m_set_quota quota = {.path = dfs_text_of("d"), .sets_bytes = 1, .bytes_max = 1};
     uint8_t golden[SAMPLE_BYTES_MAX];
@@ -162,14 +180,8 @@ static void format_2_has_refused_writes(void **state)
     uint8_t *saved = dfs_files_save(suspend(), &bytes);
 
     assert_has_refused_writes(saved, bytes);
-    write_golden(saved, bytes);
     dfs_free(saved);
-    assert_has_refused_writes(golden, read_golden(2, golden));
-}
-
-static void seal(uint8_t *saved, size_t bytes)
-{
-    dfs_store_be32(saved + bytes - 4, dfs_crc32c(0, saved, bytes - 4));
+    assert_has_refused_writes(golden, read_upgraded(2, golden));
 }
 
 static void assert_rejected(const struct dfs_files_config *config, const uint8_t *saved, size_t bytes, const char *why)
@@ -182,7 +194,7 @@ static void assert_rejected(const struct dfs_files_config *config, const uint8_t
 static void an_unsuitable_state_is_rejected(void **state)
 {
     uint8_t saved[SAMPLE_BYTES_MAX];
-    const size_t bytes = read_golden(1, saved);
+    const size_t bytes = read_golden(3, saved);
     struct dfs_files_config config = offline_config;
 
     (void)state;
@@ -197,6 +209,7 @@ static void an_unsuitable_state_is_rejected(void **state)
     saved[7] = 99;
     seal(saved, bytes);
     assert_rejected(&offline_config, saved, bytes, "format 99");
+    assert_rejected(&offline_config, saved, read_golden(1, saved), "upgrade the metadata servers first");
 }
 
 /* After the check the old process is gone, so the restore must not fail. */
@@ -204,7 +217,7 @@ static void what_passes_the_check_is_restored(void **state)
 {
     static const uint8_t values[] = {0, 1, 2, 3, 4, 0x7F, 0x80};
     uint8_t saved[SAMPLE_BYTES_MAX];
-    const size_t bytes = read_golden(1, saved);
+    const size_t bytes = read_golden(3, saved);
 
     (void)state;
     for (size_t at = 0; at < bytes - 4; at++) {
@@ -312,8 +325,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         test(the_current_format_is_restored),
-        cmocka_unit_test(format_1_is_restored),
-        test(format_2_has_refused_writes),
+        cmocka_unit_test(released_formats_are_restored),
+        test(refused_writes_are_restored),
         cmocka_unit_test(an_unsuitable_state_is_rejected),
         cmocka_unit_test(what_passes_the_check_is_restored),
         test(requests_are_served_while_an_invalidation_is_blocked),

@@ -1,11 +1,10 @@
-/* Two programs write random ranges of one file through libdfs with DFS_OPEN_MERGE. */
+/* Two programs write random ranges of one file through libdfs, with or without DFS_OPEN_MERGE. */
 #include "tests/support/files_test.h"
 
 #include "core/base/hash.h"
 #include "core/base/minmax.h"
 
 #define FILE_BYTES 200000u
-#define HOW (RIG_WRITES | RIG_CREATES | RIG_MERGES)
 
 struct writer {
     struct host_file file;
@@ -26,16 +25,12 @@ static uint32_t draw(uint32_t below)
 
 static void start(uint64_t seed)
 {
-    const struct dfs_m_features enable = {DFS_FEATURES_DEFAULT};
-
     drawn = seed;
     files_rig_init(&r, seed);
     r.config.is_mount = false;
     r.config.bounds.whole = r.config.bounds.stream = FILE_BYTES / 10;
     r.config.bounds.patches = draw(2) == 0 ? 2 : DFS_PATCHES_MAX;
     files_rig_start(&r);
-    if (draw(4) != 0)
-        assert_ok(host_end(host_begin(ann, DFS_CLIENT_FEATURES, &enable, sizeof enable)));
     memset(model, 0, sizeof model);
     model_bytes = draw(2) == 0 ? 0 : draw(FILE_BYTES);
     bytes_make(model, model_bytes, 0);
@@ -77,7 +72,8 @@ static void each_byte_is_that_of_its_last_commit(void **state)
     for (seeds_read(40, &seed, &last); seed <= last; seed++) {
         start(seed);
         for (int i = 0; i < 2; i++)
-            assert_ok(host_open(&r.hosts[i], "f", HOW, &writers[i].file));
+            assert_ok(host_open(&r.hosts[i], "f", RIG_WRITES | RIG_CREATES | (draw(2) == 0 ? RIG_MERGES : 0),
+                                &writers[i].file));
         for (int round = 0; round < 4; round++) {
             const uint32_t first = draw(2);
 

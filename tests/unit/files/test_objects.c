@@ -26,9 +26,6 @@ static uint32_t properties_of(const char *path)
 
 static struct dfs_w_source source_of(const char *path, const char *text)
 {
-    const struct dfs_m_features enable = {DFS_FEATURES_DEFAULT};
-
-    assert_ok(host_end(host_begin(ann, DFS_CLIENT_FEATURES, &enable, sizeof enable)));
     assert_ok(host_put(bob, path, text));
     return (struct dfs_w_source){version_of(path)->file.id, 0, strlen(text)};
 }

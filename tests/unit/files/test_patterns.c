@@ -94,7 +94,6 @@ static void start(uint64_t seed, bool is_sealed, uint64_t pool_bytes)
     r.options.settings.frame_bytes = defaults.frame_bytes;
     r.options.settings.data_transport =
         t.is_sealed ? DFS_SETTING_DATA_TRANSPORT_SEALED : DFS_SETTING_DATA_TRANSPORT_TLS;
-    r.options.features = DFS_FEATURES_DEFAULT;
     r.config.ack = DFS_ACK_DEFAULT;
     r.config.durability = DFS_DURABILITY_DEFAULT;
     r.config.bounds = DFS_FILES_BOUNDS;
