@@ -43,8 +43,7 @@ static struct files_plan_input plan_input(const struct files_dirty *dirty)
 {
     const struct dfs_files *files = dirty->files;
     struct files_plan_input input = {.layout = &dirty->layout,
-                                     .changed = &dirty->edits.written,
-                                     .base_bytes = dirty->base_bytes,
+
                                      .append_from = dirty->edits.append_from,
                                      .size_bytes = dirty->size_bytes,
                                      .most_bytes = files->session.block_bytes};
@@ -95,7 +94,7 @@ enum dfs_edit dfs_files_whole_plan(struct files_dirty *dirty, struct files_plan 
     const struct files_plan_input input = plan_input(dirty);
     const bool has_blocks = dirty->base_bytes > 0 && dirty->node->state.is_sliced == 0;
 
-    if (!has_blocks || !dfs_files_may_reuse(dirty) || is_small(dirty))
+    if (!has_blocks || dfs_files_edits_have_offsets(&dirty->edits) || !dfs_files_may_reuse(dirty) || is_small(dirty))
         dfs_files_plan_range(ret_plan, 0, dirty->size_bytes);
     else if (has_layout(dirty))
         dfs_files_plan_changes(ret_plan, &input);

@@ -18,7 +18,7 @@ bool dfs_files_whole_appends(const struct files_dirty *dirty);
 /* The appended bytes, and sometimes the small blocks before them. */
 enum dfs_edit dfs_files_whole_plan_append(struct files_dirty *dirty, struct files_plan *ret_plan);
 
-/* The blocks that were touched, or the whole file. */
+/* The whole file, or only its end if nothing was changed at an offset. */
 enum dfs_edit dfs_files_whole_plan(struct files_dirty *dirty, struct files_plan *ret_plan);
 
 #endif

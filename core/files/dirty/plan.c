@@ -2,12 +2,7 @@
 
 #include "core/base/crc32c.h"
 #include "core/base/mem.h"
-
-/* A file with this many blocks gets no shorter ones. */
-#define BLOCKS_MANY 128
-
-/* A changed block is not cut into shorter ones than this. */
-#define BLOCK_SPLIT_BYTES 250000
+#include "core/base/minmax.h"
 
 /* So many can be read at the same time. */
 #define BLOCKS_FEW 4
@@ -15,8 +10,6 @@
 /* What the plan is made from. */
 struct making {
     const struct files_layout *layout;
-    const struct files_extents *changed;
-    uint64_t base_bytes;
     uint64_t size_bytes;
     uint64_t most_bytes;
     struct files_plan plan;
@@ -26,15 +19,6 @@ struct making {
 static uint64_t length_of(const struct files_layout *layout, uint32_t index)
 {
     return layout->blocks[index].end - dfs_files_block_begins(layout, index);
-}
-
-static bool is_kept(const struct making *making, uint32_t index)
-{
-    const uint64_t end = making->layout->blocks[index].end;
-    const struct files_extent *extent =
-        dfs_files_extents_find(making->changed, dfs_files_block_begins(making->layout, index));
-
-    return end <= making->base_bytes && (extent == NULL || extent->from >= end);
 }
 
 static struct dfs_client_part *part_add(struct making *making)
@@ -50,17 +34,12 @@ static struct dfs_client_part *part_add(struct making *making)
     return &plan->parts[plan->parts_count++];
 }
 
-/* New blocks are as long as the old ones, but a few are enough for what is new. Where an old block was changed, a few shorter ones take its place: databases
- * change the same places again and again, and next time less is sent. */
+/* New blocks are as long as the old ones, but a few are enough for what is new. */
 static uint64_t length_new(const struct making *making, uint64_t from, uint64_t to)
 {
     const uint64_t few = (to - from) / BLOCKS_FEW + 1;
-    const uint64_t longest = making->layout->longest_bytes;
-    const uint64_t length = few < making->most_bytes ? few : making->most_bytes;
 
-    if (to <= making->base_bytes && making->layout->count < BLOCKS_MANY && few < longest)
-        return few > BLOCK_SPLIT_BYTES ? few : longest < BLOCK_SPLIT_BYTES ? longest : BLOCK_SPLIT_BYTES;
-    return length > longest ? length : longest;
+    return dfs_max(dfs_min(few, making->most_bytes), making->layout->longest_bytes);
 }
 
 static void send_in_blocks(struct making *making, uint64_t from, uint64_t to, uint64_t length)
@@ -102,9 +81,7 @@ static uint32_t tail_of(const struct making *making)
     const struct files_layout *layout = making->layout;
     uint32_t index = layout->count;
 
-    while (index > 0 && !is_kept(making, index - 1))
-        index--;
-    while (index > 0 && is_kept(making, index - 1) && 2 * length_of(layout, index - 1) <= layout->longest_bytes &&
+    while (index > 0 && 2 * length_of(layout, index - 1) <= layout->longest_bytes &&
            length_of(layout, index - 1) <= making->size_bytes - dfs_files_block_begins(layout, index))
         index--;
     return index;
@@ -113,20 +90,10 @@ static uint32_t tail_of(const struct making *making)
 static void make(struct making *making)
 {
     const uint32_t tail = tail_of(making);
-    uint64_t at = 0;
 
-    for (uint32_t i = 0; i < tail; i++) {
-        const uint32_t first = i;
-
-        while (i < tail && is_kept(making, i))
-            i++;
-        if (i == first)
-            continue;
-        send(making, at, dfs_files_block_begins(making->layout, first));
-        keep(making, first, i);
-        at = making->layout->blocks[i - 1].end;
-    }
-    send(making, at, making->size_bytes);
+    if (tail > 0)
+        keep(making, 0, tail);
+    send(making, dfs_files_block_begins(making->layout, tail), making->size_bytes);
 }
 
 static bool has_old_part(const struct files_plan *plan)
@@ -140,8 +107,7 @@ static bool has_old_part(const struct files_plan *plan)
 static struct making making_of(const struct files_plan_input *input)
 {
     return (struct making){.layout = input->layout,
-                           .changed = input->changed,
-                           .base_bytes = input->base_bytes,
+
                            .size_bytes = input->append_from,
                            .most_bytes = input->most_bytes};
 }

@@ -4,7 +4,6 @@
 #ifndef DFS_CORE_FILES_DIRTY_PLAN_H
 #define DFS_CORE_FILES_DIRTY_PLAN_H
 
-#include "core/files/dirty/extents.h"
 #include "core/files/dirty/layout.h"
 
 /* Bytes that are sent. */
@@ -28,15 +27,13 @@ struct files_plan {
 
 /* What a plan is made from. */
 struct files_plan_input {
-    const struct files_layout *layout;   /* of the base version */
-    const struct files_extents *changed; /* what differs from it */
-    uint64_t base_bytes;                 /* the file has so many of its bytes, where not changed */
-    uint64_t append_from;                /* the bytes from here on get blocks of their own, because they may move */
+    const struct files_layout *layout; /* of the base version */
+    uint64_t append_from;              /* the bytes from here on get blocks of their own, because they may move */
     uint64_t size_bytes;
     uint64_t most_bytes; /* new blocks are not longer than this, or than the longest old one */
 };
 
-/* Sends the changed blocks, or the whole file if no block can be reused. */
+/* For a file without changes at an offset: sends what follows the old blocks, or all if none can be reused. */
 void dfs_files_plan_changes(struct files_plan *ret_plan, const struct files_plan_input *input);
 /* For a file that was only appended to: also merges the small blocks at its end. false: that would gain nothing. */
 bool dfs_files_plan_compaction(struct files_plan *ret_plan, const struct files_plan_input *input);
