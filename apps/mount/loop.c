@@ -105,7 +105,7 @@ static int check_kernel(const struct mount *mount)
         return 0;
     if (mount->options->needs_acls)
         return fail(DFS_REFUSED, "--acl: this kernel's FUSE does not enforce ACLs; use Linux 4.9 or later");
-    if (mount->options->has_xattrs)
+    if (mount->options->needs_xattrs)
         return fail(DFS_REFUSED, "--xattrs: this kernel's FUSE may lack extended attributes; use Linux 4.9 or later");
     return 0;
 }

@@ -288,7 +288,7 @@ static int take_option(struct mount_options *options, int at, const char *value)
     case CACHED_NAMES:
         return take_cached_names(options, value);
     case XATTRS:
-        options->has_xattrs = true;
+        options->needs_xattrs = true;
         return -1;
     case ACL:
         options->needs_acls = true;

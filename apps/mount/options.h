@@ -37,7 +37,7 @@ struct mount_options {
     bool writes_behind;
     bool declines_write_behind; /* it ignores the cluster's setting */
     uint32_t cached_names;      /* 0: the default */
-    bool has_xattrs;            /* --xattrs: mounting fails without them */
+    bool needs_xattrs;          /* --xattrs: mounting fails without them */
     bool squashes_root;
     bool has_small_inodes;
     bool needs_acls; /* the same for --acl */

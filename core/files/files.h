@@ -346,7 +346,6 @@ struct dfs_files_result {
     bool is_presumed;    /* LOOKUP: the server did not respond, and this directory had the name before */
     bool has_no_handle;  /* with UNAVAILABLE: too many files are open */
     bool is_posix;       /* ADOPT_DEFAULTS: as in the configuration from now on */
-    bool has_acls;       /* the same */
     const struct dfs_w_span *stale; /* INVALIDATE */
     size_t stale_count;
     struct dfs_w_range lock;

@@ -24,7 +24,7 @@ static void on_defaults(struct files_call *call, const struct dfs_client_result 
     if (config->adopts_mode && config->is_posix) /* the caller turns the kernel's cache off too */
         config->has_writeback_cache = false;
     request->files->cluster_writes_behind = done->writes_behind != 0;
-    dfs_files_end(request, &(struct dfs_files_result){.is_posix = config->is_posix, .has_acls = config->has_acls});
+    dfs_files_end(request, &(struct dfs_files_result){.is_posix = config->is_posix});
 }
 
 void dfs_files_on_adopt_defaults(struct dfs_files *files, uint64_t id)

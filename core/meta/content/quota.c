@@ -533,8 +533,9 @@ enum dfs_status meta_quota_growth(struct dfs_meta *meta, const struct meta_peer 
     struct change change = {.meta = meta, .peer = peer};
     uint32_t own_effects = 0;
 
+    /* The commit moves the file to the writer's account. */
+    change.charged.files = meta_version_account(meta->ns, growths[0].file) != account_of(meta, peer);
     for (size_t i = 0; i < count; i++) {
-        DFS_ASSERT(growths[i].new_bytes <= growths[i].bytes);
         change.charged.bytes += growths[i].new_bytes;
         add_growth(&change, growths[i].file, growths[i].bytes);
         own_effects = i == 0 ? change.count : own_effects;
@@ -545,7 +546,7 @@ enum dfs_status meta_quota_growth(struct dfs_meta *meta, const struct meta_peer 
 
 bool meta_quota_may_apply(const struct dfs_meta *meta, const struct meta_peer *peer)
 {
-    return meta->ns->folders.quotas.count > 0 || account_of(meta, peer)->limits.bytes != META_UNLIMITED;
+    return meta->ns->folders.quotas.count > 0 || meta_is_limited(account_of(meta, peer)->limits);
 }
 
 uint64_t meta_quota_size(struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_version *file)

@@ -46,7 +46,7 @@ enum dfs_status meta_quota_place(struct dfs_meta *meta, const struct meta_peer *
 struct meta_growth {
     const struct meta_version *file;
     uint64_t bytes;
-    uint64_t new_bytes; /* those that are no holes */
+    uint64_t new_bytes; /* to be uploaded: without holes, and with overwrites */
 };
 
 /* QUOTA_CHECK. Judges the first growth; the others only use up its quotas. */

@@ -237,7 +237,6 @@ struct meta_result meta_on_lock(struct dfs_meta *meta, struct meta_request *requ
 
     if (ordered.status != DFS_OK)
         return ordered;
-    meta->clients->locked_at = meta->now;
     if (again == NULL)
         cancel_waiting(meta, body);
     const enum dfs_status status = refusal(meta, request->peer, body, &words);

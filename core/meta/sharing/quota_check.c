@@ -18,8 +18,9 @@ static bool find_growth(struct dfs_meta *meta, const struct meta_peer *peer, con
     /* The mount may not know yet that the file has grown, or has shrunk. */
     const uint64_t beyond_bytes = sent->size_bytes - dfs_min(sent->size_bytes, file->size_bytes);
     const uint64_t bytes = dfs_min(beyond_bytes, sent->growth_bytes);
+    const uint64_t stored_bytes = dfs_min(sent->growth_bytes - bytes, sent->new_bytes);
 
-    *ret_growth = (struct meta_growth){file, bytes, dfs_min(bytes, sent->new_bytes)};
+    *ret_growth = (struct meta_growth){file, bytes, sent->new_bytes - stored_bytes};
     return true;
 }
 
