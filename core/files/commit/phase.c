@@ -5,8 +5,15 @@
 #include "core/files/dirty/by_path.h"
 #include "core/files/dirty/invariants.h"
 
+/* A hard mount would otherwise keep an append waiting for as long as an old block is unreadable. */
+#define TAIL_MERGE_NS (5 * DFS_SECONDS)
+
 void dfs_files_phase_set_tail_merge(struct files_dirty *dirty, bool is_running)
 {
+    if (!is_running)
+        dfs_client_timer_stop(&dirty->tail_timer);
+    else if (dirty->tail_merge == FILES_TAIL_MERGE_ALLOWED)
+        dfs_client_timer_set_after(&dirty->tail_timer, TAIL_MERGE_NS);
     if (dirty->tail_merge != FILES_TAIL_MERGE_SKIPPED)
         dirty->tail_merge = is_running ? FILES_TAIL_MERGE_RUNNING : FILES_TAIL_MERGE_ALLOWED;
 }

@@ -140,10 +140,20 @@ static bool awaits_whole_append(struct files_dirty *dirty)
     return true;
 }
 
+static void skip_late_tail_merge(struct files_dirty *dirty)
+{
+    if (dirty->tail_merge != FILES_TAIL_MERGE_RUNNING || dfs_heap_has(&dirty->tail_timer.item))
+        return;
+    dirty->tail_merge = FILES_TAIL_MERGE_SKIPPED;
+    dfs_files_fills_drop(dirty);
+    dfs_files_wake(&dirty->waiting, DFS_OK, NULL); /* reads fetch what they need again */
+}
+
 static void advance_preparing(struct files_dirty *dirty)
 {
     struct dfs_files *files = dirty->files;
 
+    skip_late_tail_merge(dirty);
     if (dirty->preparing != NULL || dirty->rebase != NULL || !dfs_list_empty(&dirty->fills) ||
         dfs_files_call_runs(&dirty->layout.call) || dfs_files_call_runs(&dirty->unsynced_call) ||
         preparation_has_failed(dirty))

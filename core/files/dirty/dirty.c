@@ -92,6 +92,11 @@ static void on_gather_timer(struct client_timer *timer)
     dfs_files_dirty_due(dirty);
 }
 
+static void on_tail_timer(struct client_timer *timer)
+{
+    dfs_files_dirty_due(dfs_container_of(timer, struct files_dirty, tail_timer));
+}
+
 static void on_truncation_timer(struct client_timer *timer)
 {
     dfs_files_dirty_due(dfs_container_of(timer, struct files_dirty, truncation.timer));
@@ -150,6 +155,7 @@ struct files_dirty *dfs_files_dirty_of(struct dfs_files *files, struct files_nod
     dfs_client_timer_init(&dirty->split_timer, &files->clock, on_split_timer);
     dfs_client_timer_init(&dirty->gather_timer, &files->clock, on_gather_timer);
     dfs_client_timer_init(&dirty->pace_timer, &files->clock, on_pace_timer);
+    dfs_client_timer_init(&dirty->tail_timer, &files->clock, on_tail_timer);
     dfs_client_timer_init(&dirty->truncation.timer, &files->clock, on_truncation_timer);
     dfs_list_init(&dirty->due);
     dfs_list_init(&dirty->fills);
@@ -180,6 +186,7 @@ void dfs_files_dirty_free(struct files_dirty *dirty)
     dfs_client_timer_stop(&dirty->split_timer);
     dfs_client_timer_stop(&dirty->gather_timer);
     dfs_client_timer_stop(&dirty->pace_timer);
+    dfs_client_timer_stop(&dirty->tail_timer);
     dfs_client_timer_stop(&dirty->truncation.timer);
     dfs_files_call_drop(&dirty->files->adapter, &dirty->truncation.call);
     dfs_free(dirty->appends.at);

@@ -71,7 +71,7 @@ static void carry_appends(struct files_codec *codec, struct files_appends *appen
 /* Omitted from files_dirty:
  *   rebuilt: files link due stage commit_timer
  *   idle: phase rebase rebased pins must_yield fills waiting idle flushes preparing fill_status
- *     fill_words upload pace_timer has_stored_much
+ *     fill_words upload pace_timer tail_timer has_stored_much
  *   no append is pending: split_handle split_timer may_be_gathered gather_timer has_gathered
  *   no handover takes place with these: lost lost_from lost_to by_path
  *   the next commit finds them out again: layout tail_merge conflicts reuse unsynced unsynced_to unsynced_call
