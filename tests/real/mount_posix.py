@@ -302,7 +302,7 @@ def test_mount_mode() -> None:
     setting = "the cluster's setting mount_mode"
     with Cluster(data=3, config=[harness.NEVER_EVICTS]) as cluster:
         for value, options, line in (("default", (), f"private, from {setting}"),
-                                     ("default", ("--posix",), "posix, from --posix"),
+                                     ("private", ("--posix",), "posix, from --posix"),
                                      ("posix", (), f"posix, from {setting}"),
                                      ("posix", ("-o", "no-posix"), "private, from --no-posix")):
             cluster.good("config", "set", "mount_mode", value)

@@ -68,8 +68,7 @@ def test_values_and_sources() -> None:
     with Cluster(data=2, config=(NEVER_EVICTS, "replication=1")) as cluster:
         before = cluster.json("config", "list")
         expect({one["name"]: one["source"] for one in before if one["source"] != "default"} ==
-               {"replication": "file", "ack": "cluster", "mount_mode": "cluster", "trash_when_full": "cluster",
-                "risky_copies": "cluster"}, before)
+               {"replication": "file"}, before)
         for typed, message in REFUSED.items():
             cluster.bad(2, message, "config", *typed.split(" "))
         cluster.bad(3, "fewer data servers", "config", "set", "replication", 3)

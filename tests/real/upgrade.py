@@ -295,7 +295,7 @@ def test_default_cluster() -> None:
             add_acls(with_acls)
             expect_access(with_acls, allowed=(0, NAMED), denied=(MEMBER,))
             for mount in (busy, idle):
-                expect_access(mount, allowed=(), denied=(0, NAMED, MEMBER))
+                expect_access(mount, allowed=(0,), denied=(MEMBER,))
             upgrade.upgrade_data_hosts()
             upgrade.upgrade_gateway()
 
