@@ -38,7 +38,7 @@ static const struct cli_command commands[] = {
              "dfs meta restore rebuild lost servers from a backup."},
     {"trash", "ls|empty [PATH]", "List the versions in the trash, or delete them permanently.", .run = cli_trash,
      .absent = NO_FILE},
-    {"trash ls", "[PATH]", "List the deleted and replaced versions at or below PATH.", .ignored = "yes"},
+    {"trash ls", "[PATH]", "List the deleted and replaced versions at or below PATH.", .options = NULL},
     {"trash empty", "[PATH] [--yes]", "Delete those versions permanently, and free their space.",
      .options = "yes|dry-run", .refuses_empty = true},
     {"versions", "PATH", "List the versions of a file, including deleted ones.", .run = cli_versions,
@@ -109,9 +109,6 @@ static const struct cli_command commands[] = {
      "Check whether these data servers or hosts can be stopped now; exit with 1 if not.", .run = cli_node_safe_to_stop},
     {"node forget", "NAME [--yes] [--revoke]", "Permanently remove a server, or a service from dfs status.",
      .run = cli_node_forget},
-    {"nodes", "", "Alias for dfs node list.", .run = cli_nodes},
-    {"drain", "NAME", "Alias for dfs node drain.", .run = cli_drain},
-    {"undrain", "NAME", "Alias for dfs node undrain.", .run = cli_undrain},
     {"rebalance", "[--dry-run] [--stop]", "Move blocks between data servers to even out disk usage.",
      .run = cli_rebalance},
     {"replication", "[set N | raise] [PATH] [--wait]", "Show or change the number of replicas of existing files.",
@@ -119,17 +116,15 @@ static const struct cli_command commands[] = {
     {"replication set", "N PATH [-r] [--wait]", "Give a file, or with -r all files below a directory, N replicas.",
      .options = "recursive|wait", .refuses_empty = true},
     {"replication raise", "[PATH] [--wait]", "Add replicas to the files that have fewer than the cluster's setting.",
-     .options = "wait", .ignored = "recursive"},
+     .options = "wait"},
     {"fsck", "[PREFIX]", "List files with known replica problems, and exit with 1 if any; --deep reads the replicas.",
      .run = cli_fsck, .absent = NO_FILE},
     {"explain", "PATH", "Show why a file is under-replicated, and the state of its repair.", .run = cli_explain,
      .absent = "no such file"},
     {"sessions", "[ls | end ID]", "List the clients that have open files or locks, or end a client's session.",
      .run = cli_sessions, .absent = "no such session; see dfs sessions", .fallback = "ls"},
-    {"sessions ls", "[--files]", "List the clients that have open files or locks.", .options = "files",
-     .ignored = "yes"},
-    {"sessions end", "ID [--yes]", "End a client's session, which releases its locks.", .options = "yes",
-     .ignored = "files"},
+    {"sessions ls", "[--files]", "List the clients that have open files or locks.", .options = "files"},
+    {"sessions end", "ID [--yes]", "End a client's session, which releases its locks.", .options = "yes"},
     {"config", "list|get|set|recommend|... [NAME]", "Show or change cluster-wide settings, without a restart.",
      .run = cli_config, .fallback = "list"},
     {"config list", "", "List all cluster-wide settings.", .options = NULL},
@@ -153,12 +148,11 @@ static const struct cli_command commands[] = {
     {"storage unset", "DIR", "Remove a directory's label. Data that is coded stays so.", .options = NULL},
     {"features", "[ls | enable [NAME]]", "Show the state of an upgrade, or choose the stream.", .run = cli_features,
      .fallback = "ls"},
-    {"features ls", "", "Show which features are enabled, and which programs must still be upgraded.",
-     .ignored = "yes"},
+    {"features ls", "", "Show which features are enabled, and which programs must still be upgraded.", .options = NULL},
     {"features enable", "[NAME] [--yes]",
      "With stream: let two metadata servers stream the journal. Other features begin by themselves.", .options = "yes"},
     {"lost", "ls|rm [MARK]", "List or remove orphaned blocks, which belong to no file.", .run = cli_lost},
-    {"lost ls", "", "List the groups of orphaned blocks, each with its MARK.", .ignored = "yes"},
+    {"lost ls", "", "List the groups of orphaned blocks, each with its MARK.", .options = NULL},
     {"lost rm", "MARK [--yes]", "Permanently delete a group of orphaned blocks.", .options = "yes"},
     {"meta", "backup|restore FILE | leader [NAME]", "Back up or restore the metadata; show or change the leader.",
      .run = cli_meta},
@@ -172,10 +166,8 @@ static const struct cli_command commands[] = {
     {"cluster", "init|backup|verify|restore|... [FILE]", "Create, back up or restore a cluster.", .run = cli_cluster},
     {"cluster init", "[--disk DIR] [--start]", "Create a cluster whose first host is this one.",
      .options = "address|config-dir|data-dir|ca|ca-key|recommended|expires|disk|fast-disk|start|zone|host|"
-                "backup-recipient",
-     .ignored = "out"},
-    {"cluster token", "[--replace NAME]", "Create a token for dfs node join.", .options = "config-dir|expires|replace",
-     .ignored = "address|data-dir|ca|ca-key|out"},
+                "backup-recipient"},
+    {"cluster token", "[--replace NAME]", "Create a token for dfs node join.", .options = "config-dir|expires|replace"},
     {"cluster backup", "FILE|DIR", "Write the metadata, accounts, CA and secrets to an encrypted archive.",
      .options = "config-dir|passphrase-file|recipient|keep|every"},
     {"cluster verify", "FILE", "Check that an archive is intact and can be restored.",
@@ -183,11 +175,11 @@ static const struct cli_command commands[] = {
     {"cluster restore", "FILE", "Make this host the control host of the cluster in an archive.",
      .options = "address|config-dir|data-dir|yes|" KEYS},
     {"cluster secret", "[--lost NUMBER]", "Create the next data secret for client-side encryption.",
-     .options = "config-dir|lost", .ignored = "address|data-dir|ca|ca-key|expires|out"},
+     .options = "config-dir|lost"},
     {"cluster metadata", "HOST --out DIR", "Write the files of another metadata server, for an external etcd.",
-     .options = "config-dir|out", .ignored = "data-dir|ca|ca-key|expires"},
+     .options = "config-dir|out"},
     {"cluster auth", "HOST --out DIR", "Write the files of a secondary auth server, for an external etcd.",
-     .options = "address|config-dir|out", .ignored = "data-dir|ca|ca-key|expires"},
+     .options = "address|config-dir|out"},
     {"cluster scenario", "", "Print a scenario that models this cluster, for dfs-sim drill.", .options = NULL},
     {"control", "token|join|list|remove|recover [HOST...]", "Manage control hosts, for high availability.",
      .run = cli_control},
@@ -199,22 +191,18 @@ static const struct cli_command commands[] = {
     {"control remove", "NAME", "Permanently remove a control host, or cancel its token.", .options = "config-dir"},
     {"control recover", "[--lost NAME]", "Continue with only this control host, after most of them were lost.",
      .options = "yes|force|lost|config-dir"},
-    {"ca", "list|renew|issue|revoke|show [NAME]", "Manage server certificates.", .run = cli_ca},
-    {"ca list", "", "Show when the servers' certificates expire.", .options = "config",
-     .ignored = "out|node|public-key"},
+    {"ca", "list|renew|issue|show [NAME]", "Manage server certificates.", .run = cli_ca},
+    {"ca list", "", "Show when the servers' certificates expire.", .options = "config"},
     {"ca renew", "CONFIG...", "Replace the certificates of the daemons with these configuration files.",
-     .ignored = "out|node|public-key|config"},
+     .options = NULL},
     {"ca issue", "ROLE --out FILE", "Issue a certificate for a server.", .options = "out|node|public-key|config"},
-    {"ca revoke", "NAME [--yes]", "Alias for dfs node forget --revoke.", .run = cli_ca_revoke},
-    {"ca show", "[FILE]", "Show the fingerprint of the cluster's CA.", .ignored = "out|node|public-key|config"},
+    {"ca show", "[FILE]", "Show the fingerprint of the cluster's CA.", .options = NULL},
     {"local", "up|down|status [--data N] [--s3] [--dir DIR]", "Run a complete cluster on this machine.",
      .run = cli_local},
     {"local up", "[--data N] [--s3] [--dir DIR]", "Start the cluster, and create it first if needed.",
      .options = "recommended|data|metadata|dir|config|s3|s3-listen|bucket|foreground|faults", .needs_login = true},
-    {"local down", "[--dir DIR]", "Stop the cluster; its files stay.", .options = "dir",
-     .ignored = "data|metadata|config|faults"},
-    {"local status", "[--dir DIR]", "List the cluster's servers and their addresses.", .options = "dir",
-     .ignored = "data|metadata|config|faults"},
+    {"local down", "[--dir DIR]", "Stop the cluster; its files stay.", .options = "dir"},
+    {"local status", "[--dir DIR]", "List the cluster's servers and their addresses.", .options = "dir"},
 };
 
 #define COUNT (sizeof commands / sizeof commands[0])
@@ -223,16 +211,21 @@ static const struct cli_command commands[] = {
 static const struct {
     const char *words;
     const char *advice;
+    const char *group; /* in which they are tried as a subcommand; NULL: as a command */
 } hints[] = {
-    {"cat", "to print a file, run: dfs get PATH -"},
-    {"list|dir|find|tree", "to list files, run: dfs ls [-r] PATH"},
-    {"remove|delete", "to remove files, run: dfs rm PATH"},
-    {"upload|sync", "to upload a directory, run: dfs put -r LOCAL PATH"},
-    {"download", "to download a directory, run: dfs get -r PATH LOCAL"},
-    {"user|users|useradd|passwd", "accounts are managed on the auth server; see dfs-auth user --help"},
-    {"backup", "see dfs cluster backup --help"},
-    {"health", "see dfs status"},
-    {"version", "see dfs --version"},
+    {"cat", .advice = "to print a file, run: dfs get PATH -"},
+    {"list|dir|find|tree", .advice = "to list files, run: dfs ls [-r] PATH"},
+    {"remove|delete", .advice = "to remove files, run: dfs rm PATH"},
+    {"upload|sync", .advice = "to upload a directory, run: dfs put -r LOCAL PATH"},
+    {"download", .advice = "to download a directory, run: dfs get -r PATH LOCAL"},
+    {"user|users|useradd|passwd", .advice = "accounts are managed on the auth server; see dfs-auth user --help"},
+    {"backup", .advice = "see dfs cluster backup --help"},
+    {"health", .advice = "see dfs status"},
+    {"version", .advice = "see dfs --version"},
+    {"nodes", .advice = "run: dfs node list"},
+    {"drain", .advice = "run: dfs node drain NAME"},
+    {"undrain", .advice = "run: dfs node undrain NAME"},
+    {"revoke", .advice = "run: dfs node forget NAME --revoke", .group = "ca"},
 };
 
 /* Finding ---------------------------------------------------------------------------------------------------------- */
@@ -289,16 +282,18 @@ struct dfs_why cli_suggest_command(const struct cli_command *group, const char *
     struct dfs_why why;
     size_t count = 0;
 
-    for (const struct cli_command *row = group; row != NULL && is_subcommand(row + 1); row++)
-        names[count++] = cli_last_word(row + 1);
-    if (group != NULL)
-        return dfs_words_suggest(word, names, count);
     for (size_t i = 0; i < sizeof hints / sizeof hints[0]; i++) {
-        if (dfs_words_find(hints[i].words, word) >= 0) {
+        const struct cli_command *its_group = hints[i].group != NULL ? cli_find(hints[i].group) : NULL;
+
+        if (its_group == group && dfs_words_find(hints[i].words, word) >= 0) {
             dfs_why_set(&why, "; %s", hints[i].advice);
             return why;
         }
     }
+    for (const struct cli_command *row = group; row != NULL && is_subcommand(row + 1); row++)
+        names[count++] = cli_last_word(row + 1);
+    if (group != NULL)
+        return dfs_words_suggest(word, names, count);
     for (const struct cli_command *row = commands; row < commands + COUNT; row++)
         if (row->name[0] != '\0' && !is_subcommand(row))
             names[count++] = row->name;

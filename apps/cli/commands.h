@@ -24,7 +24,6 @@ struct cli_command {
 
     /* Of a subcommand without a function: long names with bars between them; NULL: none. */
     const char *options;
-    const char *ignored; /* earlier releases accepted these without an effect, so they only cause a warning */
 };
 
 /* These return NULL if there is none. */

@@ -68,11 +68,8 @@ static bool check_options(const struct cli_options *cli, const struct cli_comman
 
         if ((cli->given >> i & 1) == 0 || cli_has_option(subcommand, name))
             continue;
-        if (subcommand->ignored == NULL || dfs_words_find(subcommand->ignored, name) < 0) {
-            (void)cli_bad_usage(cli, "--%s does not apply to dfs %s", name, subcommand->name);
-            return false;
-        }
-        (void)fprintf(stderr, "dfs: %s: warning: --%s has no effect\n", subcommand->name, name);
+        (void)cli_bad_usage(cli, "--%s does not apply to dfs %s", name, subcommand->name);
+        return false;
     }
     return true;
 }

@@ -1,5 +1,5 @@
 /*
- * dfs node: what an operator does with data servers. dfs nodes, drain and undrain are older names of three of them.
+ * dfs node: what an operator does with data servers.
  */
 #include "apps/cli/admin/servers.h"
 #include "apps/cli/admin/services.h"
@@ -89,12 +89,12 @@ static void print_servers(json_t *servers)
     json_decref(labels);
 }
 
-static int list(const char *name, int argc, char **argv)
+int cli_node_list(int argc, char **argv)
 {
     struct cli_session session;
     struct cli_options cli;
     json_t *servers = NULL;
-    int rc = take_plain(&cli, name, argc, argv, 0, 0, "nothing");
+    int rc = take_plain(&cli, "node list", argc, argv, 0, 0, "nothing");
 
     if (rc >= 0)
         return rc;
@@ -292,11 +292,6 @@ int cli_node_forget(int argc, char **argv)
 
 /* The subcommands -------------------------------------------------------------------------------------------------- */
 
-int cli_node_list(int argc, char **argv)
-{
-    return list("node list", argc, argv);
-}
-
 int cli_node_drain(int argc, char **argv)
 {
     return drain("node drain", true, argc, argv);
@@ -305,21 +300,4 @@ int cli_node_drain(int argc, char **argv)
 int cli_node_undrain(int argc, char **argv)
 {
     return drain("node undrain", false, argc, argv);
-}
-
-/* Older names ------------------------------------------------------------------------------------------------------ */
-
-int cli_nodes(int argc, char **argv)
-{
-    return list("nodes", argc, argv);
-}
-
-int cli_drain(int argc, char **argv)
-{
-    return drain("drain", true, argc, argv);
-}
-
-int cli_undrain(int argc, char **argv)
-{
-    return drain("undrain", false, argc, argv);
 }

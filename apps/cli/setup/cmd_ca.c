@@ -345,7 +345,7 @@ static int renew(const struct order *order)
     return rc;
 }
 
-/* dfs ca list, revoke ---------------------------------------------------------------------------------------------- */
+/* dfs ca list ------------------------------------------------------------------------------------------------------ */
 
 /* Data servers with the end of their certificates, as metadata sees them on its connections. */
 static int list(const struct order *order)
@@ -383,20 +383,6 @@ static int list(const struct order *order)
     }
     json_decref(servers);
     cli_session_close(&session);
-    return rc;
-}
-
-/* The same as dfs node forget --revoke. */
-int cli_ca_revoke(int argc, char **argv)
-{
-    static char option[] = "--revoke";
-    char **changed = dfs_alloc_zero_array((size_t)argc + 2, sizeof *changed);
-    int rc;
-
-    memcpy(changed, argv, (size_t)argc * sizeof *changed);
-    changed[argc] = option;
-    rc = cli_node_forget(argc + 1, changed);
-    dfs_free(changed);
     return rc;
 }
 
