@@ -1,134 +1,98 @@
 #!/usr/bin/env python3
-"""A cluster of the last release is upgraded, and then gets extents, while that release's clients keep using it."""
+"""dfs features, on a new cluster and during an upgrade from the previous release."""
 
 from __future__ import annotations
 
-import errno
-import json
-import os
 import sys
-from pathlib import Path
 
+import etcd_rig
 import harness
-from backup import start_metadata
-from file_types import MIB, make_tree
-from harness import Cluster, expect
-from mount_released import append_with_library, released
-from mount_rig import Mount, expect_content, expect_error, read, skip_without_fuse, write
-from releases import FIRST, old_programs
+from harness import Cluster, expect, wait_until
+from mount_rig import Mount, skip_without_fuse, write
+from releases import PREVIOUS_VERSION, previous_programs
 
-COVERS = ["apps/cli/admin/cmd_features.c", "apps/cli/transfer/*", "apps/lib/files.c", "core/files/commit/patch.*",
-          "core/meta/admit/*", "core/meta/content/*",
-          "core/meta/sessions/*", "core/meta/tree/*"]
-TIER = "soak"
+COVERS = ["apps/cli/admin/cmd_features.c", "core/meta/admin/features.c", "core/meta/sessions/*"]
+TIER = "gate"
+
+NAMES = ("extents", "acls", "snapshots", "format7", "packs", "format8", "stream", "erasure")
 
 
-def old_server(cluster: Cluster, source: Path) -> None:
-    cluster.bad(3, "too old", "features")
-    code, _, err = cluster.dfs("put", "-r", source, "before")
-    for words in (b"stored as zeros", b"stored as separate files", b"attributes were not copied", b"FIFOs or sockets"):
-        expect(code == 1 and err.count(words) == 1, f"put -r: exit {code}, expected {words!r} once in {err!r}")
-    cluster.bad(3, "too old", "ln", "before/a", "link")
-    cluster.good("get", "-r", "before", cluster.file("before"))
-    for name in ("a", "b", "sparse2", "\n"):
-        expect_content(cluster.file(f"before/{name}"), (source / name).read_bytes())
+def need_etcd() -> None:
+    if not etcd_rig.is_installed():
+        raise harness.Skipped("no etcd")
 
 
-def edit(mount: Mount, name: str) -> bytes:
-    content = os.urandom(2 * MIB)
-    write(mount.file(name), content)
-    write(mount.file(name), b"edit", "r+b")
-    os.truncate(mount.file(name), 4 * MIB)
-    return b"edit" + content[4:] + bytes(2 * MIB)
+def disabled(cluster: Cluster) -> set[str]:
+    return {name for name, is_on in cluster.json("features")["features"].items() if not is_on}
 
 
-def expect_readable(cluster: Cluster, old: Mount, name: str, content: bytes) -> None:
-    expect(cluster.good("get", name, "-", folder=old.folder) == content, f"the released dfs get {name}")
-    expect_content(old.file(name), content)
+def is_streamed(cluster: Cluster) -> bool:
+    return all("in_sync" in server for server in cluster.status()["metadata"])
 
 
-def expect_refused(cluster: Cluster, old: Mount, name: str, content: bytes) -> None:
-    keys = json.loads(read(cluster.path("profile.json")))
-    keys = {key: value for key, value in keys.items() if key not in ("login", "require_sealed")}
-    write(cluster.path("old.json"), json.dumps(keys).encode())
-    for programs in filter(None, (old.folder, old_programs(FIRST))):
-        code, out, err = cluster.dfs("get", name, "-", folder=programs, profile=cluster.path("old.json"))
-        expect(code == 3 and not out and b"extents" in err and b"upgrade" in err, f"{programs}/dfs get: {code} {err!r}")
-    for call in (lambda: read(old.file(name)), lambda: write(old.file(name), b"old", "r+b"),
-                 lambda: write(old.file(name), b"old", "ab"), lambda: os.truncate(old.file(name), MIB + 100)):
-        expect_error(errno.EIO, call, f"the released mount with {name}")
-    harness.wait_until(lambda: "upgrade dfs" in old.log(), 1, "the released mount logs the reason")
-    expect(cluster.good("get", name, "-") == content, f"the released mount damaged {name}")
+def test_new_cluster() -> None:
+    with Cluster(data=6, config=[harness.NEVER_EVICTS]) as cluster:
+        report = cluster.json("features")
+        expect(report.pop("since_ms") > 0 and report == {
+            "features": dict.fromkeys(NAMES, True), "old_metadata_servers": [], "old_clients": [],
+            "more_old_clients": False, "mounts_without_acls": [], "more_mounts_without_acls": False}, f"{report}")
+        text = cluster.good("features")
+        expect(b"disabled" not in text and b"Metadata servers to upgrade: none" in text, f"{text!r}")
+        cluster.good("mkdir", "cold")
+        cluster.good("storage", "set", "cold", "coded", "--yes")
+        expect(b"coded" in cluster.good("storage", "list"), "erasure coding needs no feature")
+        for words in ((), *((name,) for name in NAMES), ("acls", "--yes")):
+            expect(cluster.good("features", "enable", *words) == text, f"features enable {words}")
+        cluster.bad(2, 'did you mean "acls"', "features", "enable", "acl")
 
 
-def enable(cluster: Cluster) -> None:
-    code, _, err = cluster.dfs("features", "enable")
-    expect(code == 2 and b"127.0.0.1" in err and b"--yes" in err, f"enable without --yes: {code} {err!r}")
-    report = cluster.json("features")
-    clients = [(client["account"], client["host"], client["protocol"]) for client in report["old_clients"]]
-    expect(clients == [("admin", "127.0.0.1", 5)] and not any(report["features"].values()), f"{report}")
-    expect(0 < report["since_ms"] <= report["old_clients"][0]["seen_ms"], f"{report}")
-    features = cluster.json("features", "enable", "--yes")["features"]
-    expect(features == {"extents": True, "acls": False, "snapshots": False, "format7": False, "packs": False,
-                        "format8": False, "stream": False, "erasure": False},
-           f"--yes: {features}")
-    expect(b"extents: enabled" in cluster.good("features", "enable"), "a second enable")
+def test_stream_with_two_servers() -> None:
+    need_etcd()
+    with Cluster(data=1, metadata=2, config=[harness.NEVER_EVICTS]) as cluster:
+        wait_until(lambda: b"enable stream --yes" in cluster.good("features"), 30, "the report offers the stream")
+        cluster.bad(2, "only two metadata servers", "features", "enable", "stream")
+        expect(not is_streamed(cluster), "the journal has left etcd without consent")
+        expect(b"enable stream" not in cluster.good("features", "enable", "stream", "--yes"), "the choice is shown")
+        wait_until(lambda: is_streamed(cluster), 30, "the journal is streamed")
+        cluster.good("features", "enable", "stream")
 
 
-def old_clients_and_links(cluster: Cluster, old: Mount, content: bytes) -> None:
-    expect(len(os.listdir(old.file("t"))) == len(cluster.json("ls", "t")), "the released mount's listing")
-    expect(os.stat(old.file("t/a")).st_mtime == 0, "old clients see early times as 1970")
-    expect_readable(cluster, old, "t/fifo", b"")
-    for writer, reader in (("t/a", "t/b"), ("t/b", "t/a")):
-        os.chmod(old.file(writer), 0o644)
-        write(old.file(writer), b"mount\n", "ab")
-        append_with_library(cluster, old.folder, reader, "library")
-        content += b"mount\nlibrary\n"
-        expect_readable(cluster, old, reader, content)
-    os.rename(old.file("t/b"), old.file("t/moved"))
-    os.unlink(old.file("t/a"))
-    os.unlink(old.file("t/fifo"))
-    expect_readable(cluster, old, "t/moved", content)
-    info = cluster.json("stat", "t/moved")
-    expect(info["links"] == 2 and "user.a" in info["xattrs"], f"after the released mount's changes: {info}")
-
-
-def restart_metadata(cluster: Cluster) -> None:
-    cluster.stop("meta")
-    start_metadata(cluster)
+def upgrade(cluster: Cluster, name: str) -> None:
+    cluster.stop(name)
+    cluster.up_without_waiting(name, folder=harness.BIN)
 
 
 def test_upgrade() -> None:
-    programs = released()
-    with Cluster(data=3, config=[harness.NEVER_EVICTS], folder=programs, released_defaults=True) as cluster:
-        source = make_tree(Path(cluster.file("source")))
-        sparse = (source / "sparse").read_bytes()
-        old_server(cluster, source)
-        cluster.folder = harness.BIN
-        restart_metadata(cluster)
-        expect(cluster.json("features")["old_clients"] == [], "current clients are listed as old")
-        with Mount(cluster, name="old", folder=programs) as old:
-            with Mount(cluster, name="new") as new:
-                plain = edit(new, "plain")
-                cluster.bad(0, "see dfs features", "put", "-r", source, "t")
-                enable(cluster)
-                harness.wait_until(lambda: edit(new, "probe") and cluster.json("stat", "probe")["extents"], 5,
-                                   "the running mount uses extents")
-                sliced = edit(new, "sliced")
-                write(new.file("whole"), plain)
-            cluster.good("put", source / "sparse", "sparse")
-            for name, content in (("plain", plain), ("whole", plain), ("t/sparse", sparse)):
-                expect_readable(cluster, old, name, content)
-            expect_refused(cluster, old, "sliced", sliced)
-            expect_refused(cluster, old, "sparse", sparse)
-            write(old.file("sliced"), b"replaced")
-            expect_readable(cluster, old, "sliced", b"replaced")
-            old_clients_and_links(cluster, old, (source / "a").read_bytes())
-        restart_metadata(cluster)
-        expect(cluster.json("features")["features"]["extents"], "the features after a restart")
-        expect(cluster.good("get", "sparse", "-") == sparse, "the sparse file after a restart")
+    need_etcd()
+    skip_without_fuse()
+    old = previous_programs("mount.dfs")
+    with Cluster(data=1, metadata=2, config=[harness.NEVER_EVICTS], folder=old) as cluster, \
+            Mount(cluster, folder=old) as mount:
+        def behind() -> list[tuple[str, str]]:
+            return sorted((one["name"], one["version"]) for one in cluster.json("features")["old_metadata_servers"])
+
+        def old_mounts() -> list[tuple[str, str]]:
+            write(mount.file("f"), b"the leader lists only mounts that are in use")
+            return [(one["account"], one["host"]) for one in cluster.json("features")["mounts_without_acls"]]
+
+        wait_until(lambda: behind() == [("meta", PREVIOUS_VERSION), ("meta2", PREVIOUS_VERSION)], 30, "both are old")
+        expect(disabled(cluster) == {"acls", "packs", "format8", "stream", "erasure"}, f"{disabled(cluster)}")
+        cluster.bad(3, "when the leader runs 0.7", "features", "enable", "packs")
+        cluster.good("features", "enable", "snapshots")
+
+        upgrade(cluster, "meta2")
+        wait_until(lambda: cluster.dfs("meta", "leader", "meta2")[0] == 0, 30, "the new server leads")
+        wait_until(lambda: behind() == [("meta", PREVIOUS_VERSION)], 30, "the standby is old")
+        expect(disabled(cluster) == {"acls"}, f"{disabled(cluster)}")
+        cluster.bad(3, "when every metadata server runs 0.7", "features", "enable", "acls", "--yes")
+        text = cluster.good("features").decode()
+        expect("acls: disabled" in text and f" runs {PREVIOUS_VERSION}\n" in text, text)
+
+        upgrade(cluster, "meta")
+        wait_until(lambda: not disabled(cluster) and not behind(), 30, "ACLs begin")
+        wait_until(lambda: old_mounts() == [("admin", "127.0.0.1")], 30, "the old mount is listed")
+        expect(b"they do not enforce ACLs" in cluster.good("features"), "the report explains it")
 
 
 if __name__ == "__main__":
-    skip_without_fuse()
     sys.exit(harness.main(sys.modules[__name__]))

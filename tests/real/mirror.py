@@ -780,6 +780,76 @@ def test_target_that_ignores_case() -> None:
         cluster.bad(2, "ignores the case", "mirror", "data", cluster.file("local"), "--local")
 
 
+def test_unmounted_disk() -> None:
+    """The commands see their own /etc/fstab, in a mount namespace."""
+    if not os.path.exists("/etc/fstab") or run("unshare", "-m", "true")[0] != 0:
+        raise Skipped("this needs /etc/fstab and mount namespaces")
+    with new_cluster() as cluster:
+        disk, absent, fstab = (cluster.file(name) for name in ("disk", "absent", "fstab"))
+
+        def mirror(target: str, prepare: str = "true") -> tuple[int, bytes]:
+            script = f'mount --bind {fstab} /etc/fstab && {prepare} && exec "$@"'
+            code, _, err = run("unshare", "-m", "sh", "-c", script, "sh", program("dfs"), "mirror", "data", target,
+                               "--local", "--profile", cluster.path("profile.json"))
+            return code, err
+
+        cluster.good("put", "-", "data/f", stdin=b"x")
+        cluster.good("snapshot", "create", "data", "s")
+        os.mkdir(disk)
+        os.symlink(disk, cluster.file("link"))
+        write(fstab, f"/dev/sdx / ext4\n/dev/sdy {disk}/ ext4 nofail 0 2\n/dev/sdz {absent} xfs\n".encode())
+        for target in (disk, f"{disk}/copies", cluster.file("link/copies/"), absent):
+            code, err = mirror(target)
+            expect(code == 3 and b"is in /etc/fstab, but not mounted" in err, f"{target}: exit {code}: {err!r}")
+        expect(os.listdir(disk) == [] and not os.path.exists(absent), "the refused runs have written something")
+        expect(mirror(f"{disk}/copies", f"mount --bind {disk} {disk}") == (0, b""), "the disk is mounted")
+        expect(mirror(f"{disk}/copies") == (0, b""), "a mirror that exists continues")
+        expect(mirror(f"{disk}-beside") == (0, b""), "a name that only begins like the mount point")
+
+
+def test_encrypted_files_stay_encrypted() -> None:
+    secret = b"the text of an encrypted file"
+    with new_cluster() as first, new_cluster() as second:
+        def expect_refused(*options: str) -> None:
+            code, _, err = first.dfs("mirror", "data", *options)
+            expect(code == 3 and b"--allow-unencrypted" in err, f"{options}: exit {code}: {err!r}")
+            expect(not is_readable(), f"{options}: the target has the text")
+
+        def is_readable() -> bool:
+            return any(secret in replica.read() for replica in second.replicas())
+
+        first.good("cluster", "secret", "--config-dir", first.dir)
+        second.good("cluster", "secret", "--config-dir", second.dir)
+        for cluster in (first, second):
+            cluster.good("local", "down", "--dir", cluster.dir)
+            cluster.up()
+        first.good("put", "-", "data/plain", stdin=b"plain")
+        first.good("snapshot", "create", "data", "plain")
+        first.good("mirror", "data", *to(second))
+        first.good("config", "set", "data_transport", "sealed")
+        first.good("put", "-", "data/deep/secret", stdin=secret)
+        first.good("snapshot", "create", "data", "sealed")
+        for options in (to(second), to(second, "new"), (*to(second, "new"), "--adopt")):
+            expect_refused(*options)
+        expect(second.dfs("stat", "new")[0] == 3, "a refused run has created its target")
+
+        first.good("config", "set", "data_transport", "tls")  # the file stays encrypted
+        for options in ((), ("--discard",), ("--dry-run",)):
+            expect_refused(*to(second), *options)
+        expect_refused(*to(second, "new"), "--adopt")
+
+        second.good("config", "set", "data_transport", "sealed")
+        first.good("mirror", "data", *to(second), "--verify")
+        expect(not is_readable(), "a target that encrypts has the text")
+        second.good("config", "set", "data_transport", "tls")
+        first.good("put", "-", "data/later", stdin=b"plain")
+        first.good("snapshot", "create", "data", "later")
+        first.good("mirror", "data", *to(second), "--verify")  # it sends no encrypted file
+        first.good("mirror", "data", *to(second, "allowed"), "--allow-unencrypted")
+        expect(is_readable(), "the option has no effect")
+        first.bad(2, "requires --to-profile", "mirror", "data", first.file("local"), "--local", "--allow-unencrypted")
+
+
 def test_a_running_restore_passes_no_acl_on() -> None:
     """The directory has got a default ACL since the snapshot."""
     with new_cluster() as cluster:

@@ -17,6 +17,7 @@ import harness
 from harness import Cluster, expect
 from mount_acls import ACCESS, DEFAULT, acls_of, encode
 from mount_rig import write
+from releases import previous_programs
 from stepping_rig import run_in_steps
 
 COVERS = ["apps/cli/files/below.*", "apps/cli/transfer/*", "apps/cli/sync/*", "core/sync/*", "core/wire/acl.*"]
@@ -116,22 +117,29 @@ def new_source(cluster: Cluster) -> tuple[str, dict[str, Permissions], dict[str,
     return top, local_permissions(top), without_acls
 
 
+def upload_in_steps(cluster: Cluster, top: str, target: str, without_acls: dict[str, Permissions],
+                    expected: dict[str, Permissions]) -> str:
+    """Returns the warnings."""
+    source = local_permissions(top)
+    err = copy_in_steps(cluster, ("put", "-r", top, target), lambda: expect_no_more_open(
+        stored_permissions(cluster, target, list(source)), source, without_acls))
+    stored = stored_permissions(cluster, target, list(source))
+    expect(stored == expected, f"{target}: {stored}")
+    return err
+
+
+def test_upload_before_acls_begin() -> None:
+    """A cluster of the previous release may lack them until its upgrade is finished."""
+    with Cluster(data=1, config=PATIENT, folder=previous_programs()) as cluster:
+        top, _, without_acls = new_source(cluster)
+        err = upload_in_steps(cluster, top, "plain", without_acls, without_acls)
+        expect(err.count("ACLs were not copied") == 1, f"one warning: {err}")
+
+
 def test_upload_is_never_more_open() -> None:
-    with Cluster(data=1, config=PATIENT, released_defaults=True) as cluster:
+    with Cluster(data=1, config=PATIENT) as cluster:
         top, source, without_acls = new_source(cluster)
-
-        def upload(target: str, expected: dict[str, Permissions]) -> str:
-            def stored() -> dict[str, Permissions]:
-                return stored_permissions(cluster, target, list(source))
-
-            err = copy_in_steps(cluster, ("put", "-r", top, target),
-                                lambda: expect_no_more_open(stored(), source, without_acls))
-            expect(stored() == expected, f"{target}: {stored()}")
-            return err
-
-        expect(upload("plain", without_acls).count("ACLs were not copied") == 1, "one warning")
-        cluster.good("features", "enable", "acls")
-        expect(upload("new", source) == "", "no warning")
+        expect(upload_in_steps(cluster, top, "new", without_acls, source) == "", "no warning")
         cluster.good("put", "-r", "--if-absent", top, "absent")
         expect(stored_permissions(cluster, "absent", list(source)) == source, "--if-absent")
 

@@ -46,7 +46,6 @@ def test_commands():
 
 def test_mirror_copies_snapshot_with_adopt_prefix():
     with Cluster(data=1, config=[harness.NEVER_EVICTS]) as cluster:
-        cluster.good("features", "enable", "snapshots", "--yes")
         cluster.good("touch", "d/file")
         cluster.good("snapshot", "create", "d", "before-adopt-rust")
         expect_output(cluster.dfs("mirror", "d", cluster.file("mirror"), "--local"), 0, "before-adopt-rust")
@@ -103,15 +102,13 @@ def test_local_mirror_keeps_objects():
 
 def test_mounts():
     skip_without_fuse()
-    with Cluster(data=1, config=[harness.NEVER_EVICTS], released_defaults=True) as cluster, Mount(cluster) as mount:
+    with Cluster(data=1, config=[harness.NEVER_EVICTS]) as cluster, Mount(cluster) as mount:
         def is_stored():
             return run("grep", "-rq", "a secret", cluster.path("d1"))[0] == 0
 
         cluster.good("put", "-", "f", stdin=b"a secret" + os.urandom(500_000))
         with open(mount.file("f"), "r+b", buffering=0) as file:
             file.write(b"redacted")
-            cluster.good("features", "enable", "acls", "--yes")
-            wait_until(lambda: b"mounts that ignore ACLs" in cluster.dfs("status")[1], 20, "the status warns")
         expect(is_stored(), "the edit has kept the old block")
         cluster.good("cp", "-r", "f", "new")
         cluster.good("mv", "new", "f")

@@ -1,38 +1,93 @@
 #!/usr/bin/env python3
-"""The tree commands and the releases: each continues the other's mirrors, and the commands work with old servers."""
+"""The tree commands continue the mirrors of earlier releases, and work with servers of the previous one."""
 
 from __future__ import annotations
 
+import concurrent.futures
 import functools
 import glob
 import os
-import re
 import sys
 from collections.abc import Callable
 
 import harness
-from harness import Cluster, Skipped, expect, tree, wait_until
+from harness import Cluster, expect, run, tree
 from mirror import to
-from mount_rig import Mount, read, skip_without_fuse
+from mount_rig import Mount, skip_without_fuse
 from recursive import PATIENT
-from releases import FIFTH, FIRST, FOURTH, NUMBERS, old_programs
-from trees_rig import (DOOMED, LARGE, Mirror, both_mirrors, changes, counts, download, ends, expect_copy, kill_when,
-                       lose_doomed_blocks, make, make_share, run_cases, same, site, store)
+from releases import previous_programs
+from second_store import opened
+from trees_rig import (LARGE, Mirror, both_mirrors, changes, counts, download, ends, expect_copy, kill_when, make,
+                       make_share, need_root, run_cases, same, site, store)
 
 COVERS = ["core/sync/*", "apps/cli/sync/*", "apps/cli/snapshot/*"]
 TIER = "soak"
 
-FILES = 80  # more than release 0.4 transfers at once
+FILES = 80  # more than a run transfers at once
 FILE_BYTES = 1000
 
 
-@functools.cache
-def released(commit: str) -> str:
-    folder = old_programs(commit)
-    if folder is None:
-        raise Skipped(f"this checkout lacks release {NUMBERS[commit]}")
-    return str(folder)
+def content(snapshot: str, count: int) -> dict[str, bytes]:
+    """The files that a snapshot adds."""
+    return {f"{snapshot}/file-{number}": f"{snapshot} {number}".encode().ljust(FILE_BYTES) for number in range(count)}
 
+
+def finished_files(mirror: Mirror, directory: str) -> int:
+    if mirror.other:
+        return int(mirror.other.dfs("ls", "-r", f"{mirror.tree}/{directory}/")[1].count(b"/file-"))
+    return len(glob.glob(f"{mirror.path}/.partial/{directory}/file-*"))
+
+
+# Release 0.4, whose mirrors had another format (tests/golden/mirror_interrupted.py) -----------------------------------
+
+def continue_interrupted(mirror: Mirror, earlier: dict[str, bytes]) -> None:
+    """The run was killed while it copied s2. What it has finished is neither sent again nor taken for a user's work."""
+    missing = FILES - finished_files(mirror, "s2")
+    expect(0 < missing < FILES, f"{mirror.path} lacks {missing} files")
+    sent = mirror.sent("--verify")
+    expect(sent <= (missing if mirror.other else FILES) * FILE_BYTES, f"{mirror.path}: {sent} bytes, {missing} files")
+    same(tree(mirror.copy("s2")), earlier | content("s2", FILES), mirror.path)
+    expect(not os.path.exists(f"{mirror.path}/.cursor"), "the progress of 0.4 is left behind")
+
+
+def continue_backward(mirrors: tuple[Mirror, ...]) -> None:
+    """The first run has copied s2 and then s1, so the work area has the older state."""
+    files = content("s1", 2) | content("s2", 2)
+    for snapshot, expired in (("s3", ("s1", "s2", "s3")), ("s4", ())):
+        store(mirrors[0].source, "backward", {snapshot: b"1"}, snapshot)
+        files[snapshot] = b"1"
+        for mirror in mirrors:
+            same(mirror.sent("--verify"), 1, f"bytes sent to {mirror.path} for {snapshot}")
+            same(tree(mirror.copy(snapshot)), files, mirror.path)
+        for name in expired:
+            mirrors[0].source.good("snapshot", "delete", "backward", name)
+
+
+def expect_work_is_kept(mirror: Mirror, other: Cluster) -> None:
+    store(other, mirror.tree, {"s1/file-0": b"new"})
+    mirror.source.good("snapshot", "create", mirror.directory, "s2")
+    mirror.run(code=3, says=("s1/file-0", "--discard"))
+    mirror.run("--discard")
+    same(tree(mirror.copy("s2")), content("s1", 2), "the copy")
+
+
+@harness.tier("gate")
+def test_mirrors_of_0_4() -> None:
+    need_root()
+    with opened("mirror-interrupted-store-source") as first, opened("mirror-interrupted-store-target") as second:
+        code, _, err = run("tar", "--numeric-owner", "-xpf", first.path("mirrors.tar"), "-C", first.top)
+        expect(code == 0, f"tar: {err.decode()}")
+        with concurrent.futures.ThreadPoolExecutor() as pool:  # each killed run's lock must first time out
+            runs = [pool.submit(continue_interrupted, mirror, earlier)
+                    for name, earlier in (("first", {}), ("later", content("s1", 2)))
+                    for mirror in both_mirrors(first, second, name)]
+            continue_backward(both_mirrors(first, second, "backward"))
+            expect_work_is_kept(Mirror(first, "edited", second), second)
+            for done in runs:
+                done.result()
+
+
+# The previous release -------------------------------------------------------------------------------------------------
 
 def run_with(old: str, *cases: Callable[..., None]) -> None:
     """Runs cases on two clusters, and passes them the directory with the programs of a release."""
@@ -56,7 +111,6 @@ def expect_one_byte(mirrors: tuple[Mirror, ...], snapshot: str, folder: str = ha
 
 
 def taking_turns(first: Cluster, second: Cluster, name: str, old: str) -> None:
-    """The first run of 0.4 copies backward, and leaves the oldest state in the tree."""
     mirrors = both_mirrors(first, second, name)
     for snapshot in ("s0", "s1"):
         publish(first, name, snapshot)
@@ -70,47 +124,19 @@ def taking_turns(first: Cluster, second: Cluster, name: str, old: str) -> None:
     expect_one_byte(mirrors, "new-again")
 
 
-def finished_files(mirror: Mirror, directory: str) -> int:
-    if mirror.other:
-        return int(mirror.other.dfs("ls", "-r", f"{mirror.tree}/{directory}/")[1].count(b"/file-"))
-    return len(glob.glob(f"{mirror.path}/.partial/{directory}/file-*"))
-
-
-def cursor(mirror: Mirror) -> bytes:
-    """Release 0.4 saves its progress every second."""
-    return (mirror.other.good("get", f"{mirror.path}/lock", "-") if mirror.other
-            else b"".join(map(read, glob.glob(f"{mirror.path}/.cursor"))))
-
-
-def check_killed(mirrors: tuple[Mirror, ...], killed: str, continuing: str, needs_cursor: bool = False,
-                 saves_cursor: bool = False) -> None:
-    """Kills a first and a later run. No more is sent than is new. A cursor of 0.4 in a cluster saves what was
-    finished. Without one, nothing tells its files there from a user's work, so the run is refused."""
+def check_killed(mirrors: tuple[Mirror, ...], killed: str, continuing: str) -> None:
+    """Kills a first and a later run. No more is sent than is new."""
     cluster, name = mirrors[0].source, mirrors[0].directory
     source = make_share(cluster.file(name))
     for snapshot, other_bytes in (("s1", LARGE + 100), ("s2", 1)):
         directory = f"new-in-{snapshot}"
-        make(source, {f"{directory}/file-{number}": os.urandom(FILE_BYTES) for number in range(FILES)})
+        make(source, content(directory, FILES))
         publish(cluster, name, snapshot)
         for mirror in mirrors:
-            kill_when(cluster, mirror.words(), lambda: finished_files(mirror, directory) and (
-                not saves_cursor or wait_until(lambda: b'"done":[[' in cursor(mirror), 5, "it is saved")), killed)
-            missing = FILES - (finished_files(mirror, directory) if saves_cursor and mirror.other else 0)
-            options = []
-            if needs_cursor and mirror.other and not re.search(rb'"copy":"\w', cursor(mirror)):
-                mirror.run(code=3, says=(directory, "--discard"))
-                options = ["--discard"]
-            sent = mirror.sent(*options, folder=continuing)
-            expect(sent <= missing * FILE_BYTES + other_bytes, f"{mirror.path}: {sent} bytes for {missing} files")
+            kill_when(cluster, mirror.words(), lambda: finished_files(mirror, directory), killed)
+            sent = mirror.sent(folder=continuing)
+            expect(sent <= FILES * FILE_BYTES + other_bytes, f"{mirror.path}: {sent} bytes for {FILES} files")
             expect_copy(mirror.copy(snapshot), source)
-
-
-def killed_with_a_cursor(first: Cluster, second: Cluster, name: str, old: str) -> None:
-    check_killed(both_mirrors(first, second, name), old, harness.BIN, needs_cursor=True, saves_cursor=True)
-
-
-def killed_without_a_cursor(first: Cluster, second: Cluster, name: str, old: str) -> None:
-    check_killed(both_mirrors(first, second, name), old, harness.BIN, needs_cursor=True)
 
 
 def old_run_killed(first: Cluster, second: Cluster, name: str, old: str) -> None:
@@ -123,48 +149,18 @@ def new_run_killed(first: Cluster, second: Cluster, name: str, old: str) -> None
 
 def work_on_an_old_mirror(first: Cluster, second: Cluster, name: str, old: str) -> None:
     mirror = Mirror(first, name, second)
-    store(first, name, {"report": b"old"}, "s1")
+    store(first, name, content("s1", 2), "s1")
     mirror.run(folder=old)
-    store(second, mirror.tree, {"report": b"new"})
-    first.good("snapshot", "create", name, "s2")
-    mirror.run(code=3, says=("report", "--discard"))
-    mirror.run("--discard")
-    same(tree(mirror.copy("s2")), {"report": b"old"}, "the copy")
-
-
-def incomplete_copy(first: Cluster, second: Cluster, name: str, old: str) -> None:
-    mirrors = both_mirrors(first, second, name)
-    store(first, name, {"report": b"1"}, "s1")
-    for mirror in mirrors:
-        mirror.run()
-    store(first, name, {"report": b"2", "scratch": DOOMED}, "s2")
-    lose_doomed_blocks(first, f"{name}/scratch")
-    first.good("snapshot", "create", name, "t1")
-    store(first, name, {"scratch": b"3"}, "u1")
-    for mirror in mirrors:
-        mirror.run("--only", "s", code=3)
-        # With the incomplete copy as its base, 0.4 would see no change, and publish a copy without the file.
-        mirror.run("--only", "t", code=3, says=("scratch",), folder=old)
-        same(mirror.copies(), {"s1", "s2.incomplete"}, "the copies")
-        mirror.run("--only", "u", "--verify", folder=old)
-        same(tree(mirror.copy("u1")), {"report": b"2", "scratch": b"3"}, "the next copy of 0.4")
+    expect_work_is_kept(mirror, second)
 
 
 @harness.tier("gate")
-def test_mirrors_of_0_5() -> None:
-    run_with(released(FIFTH), taking_turns, work_on_an_old_mirror)
+def test_previous_mirrors() -> None:
+    run_with(previous_programs(), taking_turns, work_on_an_old_mirror)
 
 
-def test_interrupted_mirrors_of_0_5() -> None:
-    run_with(released(FIFTH), old_run_killed, new_run_killed)
-
-
-def test_mirrors_of_0_4() -> None:
-    run_with(released(FOURTH), taking_turns, work_on_an_old_mirror, incomplete_copy)
-
-
-def test_interrupted_mirrors_of_0_4() -> None:
-    run_with(released(FOURTH), killed_with_a_cursor, killed_without_a_cursor, new_run_killed)
+def test_interrupted_previous_mirrors() -> None:
+    run_with(previous_programs(), old_run_killed, new_run_killed)
 
 
 def check_commands(old: Cluster) -> None:
@@ -181,7 +177,7 @@ def check_commands(old: Cluster) -> None:
         expect({"- extra", "+ team/large", "M z"} <= set(found), f"--verify lists {found}")
         old.good(*repair)
         expect_copy(download(old, "data"), source)
-    with Mount(old, "--xattrs") as mount:
+    with Mount(old) as mount:
         for directory in ("plain", "copy", "data"):
             expect_copy(mount.file(directory), source)
 
@@ -201,32 +197,12 @@ def check_mirrors(old: Cluster) -> None:
 
 
 @harness.tier("gate")
-def test_servers_of_0_5() -> None:
+def test_previous_servers() -> None:
     skip_without_fuse()
-    with Cluster(data=1, config=[*PATIENT, "replication=1"], folder=released(FIFTH)) as old:
+    with Cluster(data=1, config=[*PATIENT, "replication=1"], folder=previous_programs(), recommended=True) as old:
         check_commands(old)
         old.good("put", "-r", "--repair", old.file("data"), "data")
         check_mirrors(old)
-
-
-def test_servers_of_0_4() -> None:
-    skip_without_fuse()
-    with site(folder=released(FOURTH)) as old:
-        check_commands(old)
-        old.bad(3, "too old", "put", "-r", "--repair", old.file("data"), "data")
-        check_mirrors(old)
-        ends(old, 0, "mirror", "from-old", old.file("unheld"), "--local", "--only", "s1", says=("not held",))
-
-
-def test_servers_of_0_1() -> None:
-    """They list whole paths, have no directories, and need several pages for this tree."""
-    files = {f"d/{number}": b"%d" % number for number in range(300)} | {"d.x": b"1", "d/15.d/deep/f": b"2", "e/f": b""}
-    with Cluster(data=1, config=[harness.NEVER_EVICTS, "replication=1"], folder=released(FIRST),
-                 released_defaults=True) as old:
-        old.good("put", "-r", make(old.file("source"), files), "data")
-        store(old, "data2", {"other": b"3"})
-        old.good("get", "-r", "data", old.file("copy"))
-        same(tree(old.file("copy")), files, "the downloaded tree")
 
 
 if __name__ == "__main__":

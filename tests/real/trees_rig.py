@@ -29,12 +29,8 @@ DOOMED = b"the blocks of this file will be lost"
 # Clusters -------------------------------------------------------------------------------------------------------------
 
 @contextlib.contextmanager
-def site(data: int = 1, folder: str = harness.BIN) -> Iterator[Cluster]:
-    """Older releases lack --recommended, so their clusters get only ACLs."""
-    is_old = folder != harness.BIN
-    with Cluster(data=data, config=[*PATIENT, "replication=1"], folder=folder, released_defaults=is_old) as cluster:
-        if is_old:
-            cluster.good("features", "enable", "acls", "--yes", folder=folder)
+def site(data: int = 1, folder: str = harness.BIN, config: tuple[str, ...] = ()) -> Iterator[Cluster]:
+    with Cluster(data=data, config=[*PATIENT, "replication=1", *config], folder=folder) as cluster:
         yield cluster
 
 

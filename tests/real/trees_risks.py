@@ -174,18 +174,31 @@ def terminal_asks(cluster: Cluster, name: str) -> None:
         expect_files(cluster, name, files)
 
 
-def released_default_warns(cluster: Cluster, name: str) -> None:
+def only_the_setting_consents(cluster: Cluster, name: str) -> None:
     local = imported(cluster, name)
-    make(local, {"a/1": b"newer"})
-    cluster.good("config", "unset", "risky_copies")
-    ends(cluster, 0, "get", *UPDATE, name, local, says=("1 newer file",))
+    cluster.good("config", "set", "risky_copies", "warn")
+    ends(cluster, 0, "get", *UPDATE, name, make(local, {"a/1": b"newer"}), says=("1 newer file",))
     same(tree(local), FILES, local)
+    cluster.good("config", "unset", "risky_copies")
+    with locally_unchanged(make(local, {"a/1": b"newer"})):
+        refused(cluster, "1 newer file", "get", *UPDATE, name, local)
 
 
 def test_slips() -> None:
     run_cases(empty_sources, newer_work, local_originals, single_files, closed_directories, absolute_patterns,
               parent_as_target, slashes_of_rsync, ordinary_updates, rotations_and_reverts, quotas, terminal_asks,
-              released_default_warns)
+              only_the_setting_consents)
+
+
+def test_unreadable_setting_is_no_consent() -> None:
+    config = [harness.NEVER_EVICTS, "risky_copies=warn"]
+    with Cluster(data=1, config=config, faults=True) as cluster:
+        local = make(imported(cluster, "data"), {"a/1": b"newer"})
+        for key, value in (("request_timeout", "4s"), ("connect_timeout", "3s")):
+            cluster.set("profile", key, value)
+        cluster.fault("meta", {"drop": {"message": "MOUNT_DEFAULTS_DONE"}})
+        with locally_unchanged(local):
+            refused(cluster, "1 newer file", "get", *UPDATE, "data", local)
 
 
 def test_other_users_and_disks() -> None:
