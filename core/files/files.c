@@ -394,6 +394,8 @@ static void on_command(struct dfs_files *files, uint64_t id, uint32_t code, cons
         return;
     }
     dfs_files_predecessor_ask(files);
+    if (dfs_files_hides_index(files, id, code, argument))
+        return;
     if (dfs_files_changes_snapshot(files, code, argument)) {
         dfs_files_answer_status(files, id, DFS_READ_ONLY, DFS_READ_ONLY_WORDS);
         return;

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import errno
 import os
+import shutil
 import signal
 import sqlite3
 import struct
@@ -81,6 +82,30 @@ def inode_numbers_have_32_bits(place: Place) -> None:
     expect(len(numbers) == 3 and max(numbers) < 2**32, numbers)
 
 
+def a_checkout_may_have_snapshots(place: Place) -> None:
+    """The name `.snapshots` exists in every directory that an ancestor's snapshot has."""
+    def git(*words: str) -> None:
+        done = subprocess.run(["git", "-c", "user.name=t", "-c", "user.email=t@example.org", *words], user=owner,
+                              cwd=place.a("repo"), env={"PATH": os.defpath}, capture_output=True, timeout=COMMAND_S)
+        expect(done.returncode == 0, done)
+
+    if shutil.which("git", path=os.defpath) is None:
+        return
+    owner = 1000 if os.geteuid() == 0 else None
+    os.makedirs(place.a("repo", ".snapshots"))
+    write(place.a("repo", ".snapshots", "TestMain"), b"1")
+    for name in ("", ".snapshots") if owner is not None else ():
+        os.chown(place.a("repo", name), 1000, 1000)
+    for command in ("init -b empty", "commit --allow-empty -m a", "checkout -b full", "add .", "commit -m b",
+                    "checkout empty"):
+        git(*command.split())
+    place.cluster.good("snapshot", "create", place.name(), "s")
+    wait_until(lambda: os.path.isdir(place.a("repo", ".snapshots", "s")), 5, "the snapshot appears")
+    git("checkout", "full")
+    expect(place.cluster.good("get", place.name("repo", ".snapshots", "TestMain"), "-") == b"1", "the file is missing")
+    expect_error(errno.EROFS, lambda: write(place.a(".snapshots", "new"), b""), "a file beside the snapshots")
+
+
 def hosts_take_turns_with_a_wal_database(place: Place) -> None:
     def insert(number: int) -> None:
         assert writer.stdin is not None and writer.stdout is not None
@@ -130,7 +155,7 @@ def check_outage_loses_no_output(cluster: Cluster) -> None:
 def test_mounts_are_safe() -> None:
     with Cluster(data=3) as cluster, Mount(cluster, name="a") as a, Mount(cluster, name="b") as b:
         run_cases(cluster, [a, b], a_close_keeps_a_synced_write, a_move_keeps_acls_and_attributes,
-                  inode_numbers_have_32_bits, hosts_take_turns_with_a_wal_database)
+                  inode_numbers_have_32_bits, a_checkout_may_have_snapshots, hosts_take_turns_with_a_wal_database)
         with Mount(cluster, *PRIVATE, "--acl", "--xattrs", name="private") as private:
             run_cases(cluster, [a, private], a_full_quota_fails_the_write)
         check_outage_loses_no_output(cluster)

@@ -10,12 +10,15 @@
 #include "core/files/cache/refresh.h"
 #include "core/files/cache/session.h"
 #include "core/files/calls/modes.h"
+#include "core/files/calls/read_only.h"
 #include "core/wire/acl.h"
 
 #include <string.h>
 
 /* Shown, counting down, for files of libdfs that have no entry yet. Those of directories begin here. */
 #define NO_ENTRY (UINT64_C(1) << 52)
+
+#define OWNER_WRITES 0200u
 
 /* Attributes ------------------------------------------------------------------------------------------------------- */
 
@@ -54,6 +57,14 @@ static uint64_t data_bytes(const struct files_node *node)
     return dfs_min(dfs_min(stored, dirty->base_bytes) + dirty->edits.written.bytes, dirty->size_bytes);
 }
 
+/* The kernel must let the directory's owner get as far as dfs_files_hides_index. The index has the same owner. */
+static uint32_t mode_of(const struct dfs_files *files, const struct files_node *node)
+{
+    if (dfs_files_has_kernel(files) && dfs_files_is_live_index(node))
+        return node->attributes.mode | (node->parent->attributes.mode & OWNER_WRITES);
+    return node->attributes.mode;
+}
+
 uint64_t dfs_files_inode_number(const struct files_node *node)
 {
     return node->entry != 0 ? node->entry : NO_ENTRY - node->number;
@@ -72,7 +83,7 @@ void dfs_files_attributes(const struct dfs_files *files, const struct files_node
         .node = dfs_files_node_alias(node),
         .entry = dfs_files_inode_number(node),
         .kind = node->kind,
-        .mode = node->attributes.mode,
+        .mode = mode_of(files, node),
         .uid = node->attributes.uid == DFS_NOBODY ? files->config.uid : node->attributes.uid,
         .gid = node->attributes.gid == DFS_NOBODY ? files->config.gid : node->attributes.gid,
         .size_bytes = dfs_files_visible_size(node),

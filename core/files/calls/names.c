@@ -5,6 +5,7 @@
 #include "core/files/behind/behind.h"
 #include "core/files/cache/dircache.h"
 #include "core/files/calls/lookup.h"
+#include "core/files/calls/read_only.h"
 #include "core/files/cache/refresh.h"
 #include "core/files/cache/session.h"
 #include "core/files/commit/writeback.h"
@@ -33,6 +34,7 @@ struct change {
     struct dfs_w_attributes attributes;
     uint16_t umasked;
     bool if_absent;
+    bool hides_index;   /* no program has asked for this directory (dfs_files_hides_index) */
     enum dfs_kind kind; /* of what is made */
     uint64_t linked;    /* LINK: the node, which the kernel keeps meanwhile */
     bool is_unchecked;  /* in a sticky directory, the kernel saw no target whose owner it could check */
@@ -232,6 +234,23 @@ static void on_made(struct files_call *call, const struct dfs_client_result *res
     }
 }
 
+static void on_index_hidden(struct files_call *call, const struct dfs_client_result *result)
+{
+    struct change *change = dfs_container_of(call, struct change, base.call);
+    struct dfs_files *files = change->base.files;
+    struct files_node *index = dfs_files_node_at(&files->nodes, &change->name);
+
+    if (replied(change, result) == NULL && result->status != DFS_EXISTS) {
+        dfs_files_end_status(&change->base, result->status, result->words);
+        return;
+    }
+    dfs_files_folder_gap(change->name.parent);
+    if (index != NULL && dfs_files_node_is_past(index))
+        dfs_files_node_unname(&files->nodes, index);
+    dfs_files_end_status(&change->base, DFS_PRECONDITION_FAILED,
+                         "a real directory has taken the name " DFS_SNAPSHOTS_NAME "; resolve the path again");
+}
+
 static void make_go(struct files_request *request, enum dfs_status status, const char *words)
 {
     struct change *change = dfs_container_of(request, struct change, base);
@@ -249,7 +268,7 @@ static void make_go(struct files_request *request, enum dfs_status status, const
                                     .at = address.at};
 
     if (request->code != DFS_FILES_MAKE_SPECIAL)
-        send(change, DFS_CLIENT_MAKE, &make, on_made);
+        send(change, DFS_CLIENT_MAKE, &make, change->hides_index ? on_index_hidden : on_made);
     else
         send(change, DFS_CLIENT_MAKE_SPECIAL,
              &(struct dfs_m_make_special){.path = make.path,
@@ -280,6 +299,33 @@ void dfs_files_on_make(struct dfs_files *files, uint64_t id, uint32_t code, cons
         make_go(&change->base, DFS_OK, NULL);
     else
         dfs_files_end_status(&change->base, DFS_TOO_LARGE, "the target of a link must not exceed 1024 bytes");
+}
+
+bool dfs_files_hides_index(struct dfs_files *files, uint64_t id, uint32_t code, const void *argument)
+{
+    const bool adds_name = code == DFS_FILES_CREATE || code == DFS_FILES_MAKE_FOLDER || code == DFS_FILES_MAKE_LINK ||
+                           code == DFS_FILES_MAKE_SPECIAL;
+    const bool is_squashed = files->config.squashes_root && files->caller == 0;
+    struct files_name name;
+
+    if (!adds_name || !dfs_files_has_kernel(files) || is_squashed)
+        return false;
+    const struct dfs_files_make *wanted = argument;
+    const struct files_node *index = dfs_files_node_find(&files->nodes, wanted->parent);
+
+    if (index == NULL || !dfs_files_is_live_index(index) ||
+        !dfs_files_name_set(&name, index->parent, DFS_SNAPSHOTS_NAME))
+        return false;
+    const struct dfs_files_make folder = {.mode = 0777, .umask = wanted->umask, .uid = wanted->uid, .gid = wanted->gid};
+    struct change *change = change_new(files, id, DFS_FILES_MAKE_FOLDER, &name, make_go);
+
+    change->attributes = dfs_files_attributes_new(name.parent, &folder, true);
+    change->umasked = dfs_files_umasked(&folder);
+    change->kind = DFS_KIND_FOLDER;
+    change->hides_index = true;
+    change->base.text = dfs_client_copy_text("");
+    make_go(&change->base, DFS_OK, NULL);
+    return true;
 }
 
 /* REMOVE ------------------------------------------------------------------------------------------------------------------- */

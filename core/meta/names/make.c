@@ -142,7 +142,8 @@ struct meta_intent meta_intent_make(struct dfs_m_make *body)
                                            .changes = true,
                                            .kind = body->replaces != 0 ? (enum dfs_kind)body->kind : DFS_KIND_ANY,
                                            .adds_name = true,
-                                           .may_hide_index = (body->replaces & DFS_REPLACES_BESIDE) != 0,
+                                           .may_hide_index = (body->replaces & DFS_REPLACES_BESIDE) != 0 ||
+                                                             (body->kind == DFS_KIND_FOLDER && body->is_object == 0),
                                            .is_in_reply = true},
                                 .versions = body->is_object != 0 ? META_VERSIONS_EXEMPT : META_VERSIONS_UNAWARE,
                                 .required = body->required};
