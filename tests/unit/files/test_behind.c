@@ -47,11 +47,10 @@ static enum dfs_status sync_subdirectory(const char *name)
 }
 
 /* "top" and "d/old" are stored, and ann has the write lease on "d". */
-static int set_up_leased(void **state)
+static int start_leased(void)
 {
     const struct dfs_files_make make = {.parent = DFS_NODE_ROOT, .name = "d", .mode = 0755};
 
-    (void)set_up(state);
     r.config.writes_behind = true;
     r.config.bounds.burst = 1;
     files_rig_start(&r);
@@ -64,6 +63,12 @@ static int set_up_leased(void **state)
     assert_ok(host_put(ann, "d/old", "old"));
     assert_ok(sync_directory());
     return 0;
+}
+
+static int set_up_leased(void **state)
+{
+    (void)set_up(state);
+    return start_leased();
 }
 
 static void queue_file(void)
@@ -261,6 +266,8 @@ static void fsync_reports_a_lost_rename_once(void **state)
 static void a_failed_commit_cancels_later_removals(void **state)
 {
     (void)state;
+    r.config.outage = DFS_FILES_OUTAGE_SOFT;
+    (void)start_leased();
     for (unsigned i = 0; i < RIG_DATA; i++)
         files_rig_server_blinks(&r.cluster->data[i], 600 * DFS_SECONDS);
     queue_file();
@@ -354,7 +361,7 @@ int main(void)
         leased(unmounting_reports_a_loss),
         leased(unmounting_stores_the_queue),
         leased(fsync_reports_a_lost_rename_once),
-        leased(a_failed_commit_cancels_later_removals),
+        test_unstarted(a_failed_commit_cancels_later_removals),
         leased(a_used_up_range_of_inode_numbers_is_replaced),
         leased(nothing_is_queued_in_a_directory_that_is_being_removed),
         leased(a_file_that_is_being_linked_is_removed_synchronously),

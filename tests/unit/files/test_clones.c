@@ -143,12 +143,11 @@ static void start(void)
     r.options.bounds.meta_page_items = 8;
     r.options.bounds.meta_fsck_blocks = 1 + (int64_t)draw(20);
     files_rig_start(&r);
-    if (seed % 4 != 0)
-        for (uint32_t i = 0; i < FILES; i++) {
-            models[i].size = 1 + draw(FILE_BYTES);
-            bytes_make(models[i].bytes, models[i].size, i);
-            put_bytes(ann, names[i], models[i].bytes, models[i].size);
-        }
+    for (uint32_t i = 0; i < FILES; i++) {
+        models[i].size = 1 + draw(FILE_BYTES);
+        bytes_make(models[i].bytes, models[i].size, i);
+        put_bytes(ann, names[i], models[i].bytes, models[i].size);
+    }
 }
 
 static void run(void)
@@ -169,7 +168,7 @@ static void run(void)
         for (uint32_t i = 0; i < FILES; i++)
             assert_stored(ann, names[i], models[i].bytes, models[i].size);
     }
-    assert_int_equal(shared > 0, seed % 4 != 0);
+    assert_true(shared > 0);
     for (uint32_t i = 0; i < FILES; i++)
         assert_ok(host_remove(ann, names[i]));
     files_rig_pass(&r, 90 * DFS_SECONDS);

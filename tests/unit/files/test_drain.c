@@ -166,10 +166,12 @@ static void a_page_rejected_before_the_shutdown_is_reported(void **state)
 
 static void pages_lost_after_munmap_are_reported(void **state)
 {
+    (void)state;
+    r.config.outage = DFS_FILES_OUTAGE_SOFT;
+    files_rig_start(&r);
     const struct host_file file = open_table();
     const struct dfs_files_handle handle = {.handle = file.handle};
 
-    (void)state;
     assert_ok(host_end(begin_page(&file, "new")));
     host_is_cut_off(ann, 800 * DFS_SECONDS);
     assert_true(sim_host_command(ann->host, 0, DFS_FILES_RELEASE, &handle, sizeof handle));
@@ -191,7 +193,7 @@ int main(void)
         test(a_loss_that_no_program_has_seen_is_reported),
         test(a_loss_that_fsync_has_reported_is_not_repeated),
         test(a_page_rejected_before_the_shutdown_is_reported),
-        test(pages_lost_after_munmap_are_reported),
+        test_unstarted(pages_lost_after_munmap_are_reported),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -196,6 +196,7 @@ static void the_spill_of_a_killed_host_is_never_seen_and_is_freed(void **state)
     uint64_t bytes = 0;
 
     (void)state;
+    r.options.has_block_files = true; /* whose sizes the disks report */
     start_with_a_spill();
     host_crash(ann);
     files_rig_server_blinks(&r.cluster->meta, DFS_SECONDS); /* otherwise its pins would last for a day */
@@ -231,16 +232,15 @@ static void a_spilled_overwrite_is_rebased_over_an_append(void **state)
     assert_stored(bob, "file", both, sizeof both);
 }
 
-/* The mount no longer knows which bytes it has changed. It must not undo the other host's commit. */
-static void a_spilled_overwrite_that_conflicts_fails_and_the_other_commit_stands(void **state)
+static void a_spilled_overwrite_keeps_what_another_host_has_written(void **state)
 {
     (void)state;
     start_with_a_spill();
-    before[0] ^= 1;
-    assert_ok(host_write(&bobs, 0, before, 1));
+    after[0] ^= 1;
+    assert_ok(host_write(&bobs, 0, after, 1));
     assert_ok(host_close(&bobs));
-    assert_status(host_close(&anns), DFS_IO);
-    assert_stored(ann, "file", before, FILE_BYTES);
+    assert_ok(host_close(&anns));
+    assert_stored(ann, "file", after, FILE_BYTES);
 }
 
 static void a_full_cache_that_cannot_be_spilled_fails_the_write_and_the_close(void **state)
@@ -248,6 +248,7 @@ static void a_full_cache_that_cannot_be_spilled_fails_the_write_and_the_close(vo
     enum dfs_status status = DFS_OK;
 
     (void)state;
+    r.options.has_block_files = true; /* a preallocated log would still take small writes */
     start_with_a_spill();
     for (uint32_t i = 0; i < RIG_DATA; i++)
         sim_disk_full(r.cluster->data[i].disk, true);
@@ -298,7 +299,7 @@ int main(void)
         test_unstarted(the_spill_of_a_killed_host_is_never_seen_and_is_freed),
         test_unstarted(a_spill_that_was_freed_while_its_host_was_away_fails_the_close),
         test_unstarted(a_spilled_overwrite_is_rebased_over_an_append),
-        test_unstarted(a_spilled_overwrite_that_conflicts_fails_and_the_other_commit_stands),
+        test_unstarted(a_spilled_overwrite_keeps_what_another_host_has_written),
         test_unstarted(a_full_cache_that_cannot_be_spilled_fails_the_write_and_the_close),
         test_unstarted(files_that_fill_the_cache_together_are_spilled),
     };

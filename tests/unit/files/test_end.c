@@ -42,6 +42,8 @@ static void a_stop_that_cannot_store_says_so_and_ends(void **state)
     struct host_file file;
 
     (void)state;
+    r.config.outage = DFS_FILES_OUTAGE_SOFT;
+    files_rig_start(&r);
     assert_ok(host_put(ann, "one", "old"));
     assert_ok(host_open(ann, "one", RIG_WRITES, &file));
     assert_ok(host_write(&file, 0, "new", 3));
@@ -227,7 +229,7 @@ static void an_interrupted_close_waits_while_it_gets_on(void **state)
 
     (void)state;
     assert_ok(host_open(ann, "film", RIG_WRITES | RIG_CREATES, &file));
-    assert_ok(host_write(&file, sizeof bytes, "end", 3)); /* not from its beginning, so the close sends all of it */
+    assert_ok(host_write(&file, 1, bytes, sizeof bytes)); /* not from its beginning, so the close sends all of it */
     slow.bytes_per_second = 20000;
     sim_world_link_set(r.world, &slow);
     begin = sim_world_now(r.world);
@@ -406,7 +408,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         test_both(a_stop_stores_what_was_written),
-        test_both(a_stop_that_cannot_store_says_so_and_ends),
+        test_both_unstarted(a_stop_that_cannot_store_says_so_and_ends),
         test(a_stop_may_come_at_any_moment),
         test(interrupts_may_come_at_any_moment),
         test(a_host_may_be_killed_at_any_moment),

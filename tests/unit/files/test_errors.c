@@ -159,6 +159,8 @@ static void a_failed_read_can_be_retried(void **state)
     struct host_file file;
 
     (void)state;
+    r.config.outage = DFS_FILES_OUTAGE_SOFT;
+    files_rig_start(&r);
     assert_ok(host_put(ann, "file", "text"));
     assert_ok(host_open(bob, "file", RIG_READS, &file));
     host_is_cut_off(bob, 200 * DFS_SECONDS);
@@ -209,6 +211,8 @@ static void pending_reads_see_the_version_that_their_host_stores(void **state)
     struct host_file file;
 
     (void)state;
+    r.options.has_block_files = true; /* so that reads reach the disk */
+    files_rig_start(&r);
     bytes_make(content, sizeof content, 1);
     put_bytes(ann, "file", content, sizeof content);
     assert_ok(host_open(ann, "file", RIG_READS, &file));
@@ -261,6 +265,7 @@ static void a_partial_update_can_be_flushed_again_after_an_outage(void **state)
     struct host_file file;
 
     (void)state;
+    r.config.outage = DFS_FILES_OUTAGE_SOFT;
     r.config.bounds.whole = 0; /* unchanged blocks are reused */
     files_rig_start(&r);
     bytes_make(content, sizeof content, 3);
@@ -321,9 +326,9 @@ int main(void)
         test(the_mode_of_a_removed_open_file_can_be_changed),
         test(a_mode_change_during_a_store_is_kept),
         test(a_file_named_like_a_directory_is_listed_with_a_newline),
-        test_both(a_failed_read_can_be_retried),
+        test_both_unstarted(a_failed_read_can_be_retried),
         test_both(a_read_resumes_when_buffers_are_released),
-        test_both(pending_reads_see_the_version_that_their_host_stores),
+        test_both_unstarted(pending_reads_see_the_version_that_their_host_stores),
         test_both_unstarted(a_failed_write_is_repaired_by_writing_all_of_it_again),
         test_both_unstarted(a_partial_update_can_be_flushed_again_after_an_outage),
         test_both(a_retried_commit_does_not_hide_a_later_version),

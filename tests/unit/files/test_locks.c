@@ -113,6 +113,8 @@ static void a_lock_lets_a_handle_follow_a_replacement(void **state)
 static void a_failed_unlock_releases_and_never_commits_later(void **state)
 {
     (void)state;
+    r.options.has_block_files = true; /* a preallocated log would still take small writes */
+    files_rig_start(&r);
     both_open();
     assert_ok(host_lock(&anns, DFS_LOCK_EXCLUSIVE));
     assert_ok(host_write(&anns, 0, "ann", 3));
@@ -366,7 +368,7 @@ int main(void)
         test(a_test_names_the_conflict_and_a_local_holder),
         test(an_unlock_commits_and_a_lock_refreshes),
         test(a_lock_lets_a_handle_follow_a_replacement),
-        test(a_failed_unlock_releases_and_never_commits_later),
+        test_unstarted(a_failed_unlock_releases_and_never_commits_later),
         test(a_lock_and_a_wait_outlast_a_restart_of_the_metadata_server),
         test(a_wait_that_would_deadlock_on_one_host_is_refused),
         test(a_wait_may_be_interrupted_at_any_moment_of_the_handover),

@@ -85,6 +85,8 @@ static void a_host_without_a_network_is_told_at_the_close(void **state)
     struct host_file file;
 
     (void)state;
+    r.config.outage = DFS_FILES_OUTAGE_SOFT;
+    files_rig_start(&r);
     assert_ok(host_put(ann, "notes", "old"));
     assert_ok(host_open(ann, "notes", RIG_WRITES, &file));
     assert_ok(host_write(&file, 0, "new", 3));
@@ -408,7 +410,7 @@ int main(void)
         test_both(metadata_may_restart_at_any_moment_of_a_close),
         test_both(a_close_does_without_a_data_server),
         test_both(a_reader_does_without_servers_that_restart),
-        test_both(a_host_without_a_network_is_told_at_the_close),
+        test_both_unstarted(a_host_without_a_network_is_told_at_the_close),
         test_both(a_close_at_the_end_of_a_long_outage_waits_for_the_servers),
         test_both_unstarted(what_does_not_fit_into_memory_waits_on_the_disk),
         test_both_unstarted(a_full_disk_is_like_a_small_cache),

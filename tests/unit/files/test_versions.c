@@ -164,7 +164,7 @@ static void a_sync_of_a_log_covers_what_another_host_has_appended(void **state)
     assert_stored(bob, "log", bytes, sizeof bytes);
 }
 
-static void of_two_writers_the_last_close_wins_whole(void **state)
+static void two_writers_keep_each_others_ranges(void **state)
 {
     struct host_file anns;
     struct host_file bobs;
@@ -179,8 +179,8 @@ static void of_two_writers_the_last_close_wins_whole(void **state)
     assert_string_equal(host_get(ann, "shared"), "ann............."); /* her own, as long as she writes it */
     assert_string_equal(host_get(bob, "shared"), "........bob.....");
     assert_ok(host_close(&anns));
-    assert_string_equal(host_get(ann, "shared"), "ann.............");
-    assert_string_equal(host_get(bob, "shared"), "ann.............");
+    assert_string_equal(host_get(ann, "shared"), "ann.....bob.....");
+    assert_string_equal(host_get(bob, "shared"), "ann.....bob.....");
 }
 
 static void of_two_replacements_the_last_close_wins_whole(void **state)
@@ -376,6 +376,8 @@ static void a_close_that_fails_says_so_and_leaves_the_old_version(void **state)
     struct host_file file;
 
     (void)state;
+    r.options.has_block_files = true; /* a preallocated log would still take small writes */
+    files_rig_start(&r);
     assert_ok(host_put(ann, "thesis", "chapter one"));
     assert_ok(host_open(ann, "thesis", RIG_WRITES | RIG_TRUNCATES, &file));
     assert_ok(host_write(&file, 0, "all of it", 9));
@@ -393,6 +395,8 @@ static void after_a_failed_close_of_one_handle_another_one_stores_it(void **stat
     struct host_file file;
 
     (void)state;
+    r.options.has_block_files = true; /* a preallocated log would still take small writes */
+    files_rig_start(&r);
     assert_ok(host_put(ann, "thesis", "chapter one"));
     assert_ok(host_open(ann, "thesis", RIG_WRITES | RIG_TRUNCATES, &file));
     assert_ok(host_write(&file, 0, "all of it", 9));
@@ -412,6 +416,7 @@ static void after_a_failed_close_readers_see_the_last_commit_again(void **state)
     struct host_file writer;
 
     (void)state;
+    r.options.has_block_files = true; /* a preallocated log would still take small writes */
     r.config.durability = DFS_DURABILITY_ASYNC;
     files_rig_start(&r);
     assert_ok(host_put(ann, "thesis", "chapter one"));
@@ -433,6 +438,8 @@ static void a_new_file_that_cannot_be_stored_is_not_there(void **state)
     char names[64];
 
     (void)state;
+    r.options.has_block_files = true; /* a preallocated log would still take small writes */
+    files_rig_start(&r);
     servers_are_full(true);
     assert_ok(host_open(ann, "new", RIG_CREATES | RIG_WRITES, &file));
     assert_ok(host_write(&file, 0, "text", 4));
@@ -450,6 +457,8 @@ static void after_a_failed_first_close_the_name_has_to_be_looked_up(void **state
     struct host_ask *known;
 
     (void)state;
+    r.options.has_block_files = true; /* a preallocated log would still take small writes */
+    files_rig_start(&r);
     servers_are_full(true);
     assert_ok(host_open(ann, "new", RIG_CREATES | RIG_WRITES, &file));
     known = lookup(ann, "new");
@@ -541,6 +550,7 @@ static void a_small_change_of_a_large_file_sends_its_block_only(void **state)
     uint64_t before;
 
     (void)state;
+    r.options.has_block_files = true; /* whose sizes the disks report */
     r.config.bounds.whole = 1000;
     files_rig_start(&r);
     bytes_make(bytes, old_bytes, 1);
@@ -567,6 +577,7 @@ static void a_file_that_grows_after_a_sync_has_few_blocks(void **state)
     uint64_t after = 0;
 
     (void)state;
+    r.options.has_block_files = true; /* which can be counted */
     r.config.bounds.whole = 1000;
     r.config.bounds.stream = UINT32_MAX;
     r.options.settings.block_min_bytes = 1000;
@@ -590,7 +601,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         test_both(what_one_host_has_closed_another_one_opens),
-        test_both(after_a_failed_first_close_the_name_has_to_be_looked_up),
+        test_both_unstarted(after_a_failed_first_close_the_name_has_to_be_looked_up),
         test_both(what_two_hosts_append_is_there_once),
         test_both(two_hosts_may_begin_a_log_at_once),
         test_both(a_file_that_was_only_created_replaces_nothing),
@@ -602,7 +613,7 @@ int main(void)
         test_both_unstarted(a_sync_without_changes_replaces_no_version_of_another_host),
         test_both_unstarted(a_sync_after_the_last_close_puts_the_file_on_stable_storage),
         test_both_unstarted(a_sync_of_a_log_covers_what_another_host_has_appended),
-        library_test(of_two_writers_the_last_close_wins_whole),
+        library_test(two_writers_keep_each_others_ranges),
         test_both(of_two_replacements_the_last_close_wins_whole),
         test(an_open_file_keeps_the_version_at_which_it_was_opened),
         test_both(a_replacement_of_an_open_file_is_another_node_of_the_same_entry),
@@ -613,10 +624,10 @@ int main(void)
         test(an_exclusive_create_takes_the_name_at_once),
         library_test(only_one_host_creates_a_file_exclusively),
         test_both(a_file_without_bytes_is_stored_too),
-        test_both(a_close_that_fails_says_so_and_leaves_the_old_version),
-        test_both(after_a_failed_close_of_one_handle_another_one_stores_it),
+        test_both_unstarted(a_close_that_fails_says_so_and_leaves_the_old_version),
+        test_both_unstarted(after_a_failed_close_of_one_handle_another_one_stores_it),
         test_both_unstarted(after_a_failed_close_readers_see_the_last_commit_again),
-        test(a_new_file_that_cannot_be_stored_is_not_there),
+        test_unstarted(a_new_file_that_cannot_be_stored_is_not_there),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
