@@ -92,6 +92,7 @@ def a_checkout_may_have_snapshots(place: Place) -> None:
     if shutil.which("git", path=os.defpath) is None:
         return
     owner = 1000 if os.geteuid() == 0 else None
+    os.chmod(os.path.dirname(place.mounts[0].path), 0o711)  # git resolves its absolute path
     os.makedirs(place.a("repo", ".snapshots"))
     write(place.a("repo", ".snapshots", "TestMain"), b"1")
     for name in ("", ".snapshots") if owner is not None else ():
@@ -147,7 +148,7 @@ def check_outage_loses_no_output(cluster: Cluster) -> None:
         finally:
             cluster.kill("meta", signal.SIGCONT)
         expect(job.wait(COMMAND_S) == 0, f"the job has failed: {mount.log()}")
-        cluster.kill("data1")
+        cluster.kill("d1")
         expect(run("sh", "-c", 'echo 42 >"$0"', mount.file("result"))[0] == 0, "the job fails without one data server")
     expect(cluster.good("get", "waited", "-") + cluster.good("get", "result", "-") == b"41\n42\n", "output is lost")
 
