@@ -36,11 +36,12 @@ LARGE_SCOPES = {"overwrite": "one-overwrite --from 10s --disks fast",
                 "failover": "one-takeover --from 20.01s --overtakes 0 --hosts meta",
                 "set-change": "set-change-and-claim --from 9s --disks fast --hosts meta --overtakes 2",
                 "repair": "one-repair --from 24.9s --crashes 0 --overtakes 0 --fault-overtakes 2",
-                **{f"{name}-any-order": all_orders(name) for name in ("commit-and-rename", "renames-that-recall")},
-                **{f"{name}-any-order": all_orders(name, "--recommended")
+                **{f"{name}-any-order": all_orders(name, "--private")
+                   for name in ("commit-and-rename", "renames-that-recall")},
+                **{f"{name}-any-order": all_orders(name)
                    for name in ("two-creates", "open-and-purge", "lock-handover", "commit-and-unlink")},
                 **{f"{name}-overtakes": all_orders(name, "--overtakes 3") for name in ("two-edits", "two-appends")},
-                "commit-and-put-overtakes": all_orders("commit-and-put", "--overtakes 3 --recommended")}
+                "commit-and-put-overtakes": all_orders("commit-and-put", "--overtakes 3")}
 FLAKY_ROUNDS = 20
 THREADED = ("unit/net_real/*", "unit/apps/*", "unit/etcd/*")
 
@@ -86,11 +87,9 @@ def parts(seconds: int) -> dict[str, tuple[str, list[Test]]]:
                       [test for tree in ("dev", "clang") for test in
                        one(f"compilers/{tree}", f"tests/perturbed {SIM} build/{tree}/bin/dfs-sim {SCENARIOS} "
                            f"{REGRESSIONS} swarm", (*RELEASE, f"build/{tree}"))]),
-        "scenarios": ("all scenarios and scripts with the seeds up to 20, half of them with the recommended settings",
-                      [*one("scenarios-recommended", f"{SIM} sweep {SCENARIOS} --seeds 2..10 {suite.RECOMMENDED}"),
-                       *one("scripts-recommended", f"{SIM} sweep {suite.SCRIPTS} --seeds 2..10 {suite.RECOMMENDED}"),
-                       *scenarios("scenarios", "--seeds 11..20"),
-                       *one("scripts", f"{SIM} sweep {suite.SCRIPTS} --seeds 11..20")]),
+        "scenarios": ("all scenarios and scripts with the seeds up to 20",
+                      [*scenarios("scenarios", "--seeds 3..20"),
+                       *one("scripts", f"{SIM} sweep {suite.SCRIPTS} --seeds 4..20")]),
         "shared-files": ("5,000 random traces of system calls with faults",
                          one("shared-files", f"{SIM} sweep sim/scenarios/shared-calls-*.json --seeds 1..1000")),
         "scenarios-sealed": ("all scenarios with seeds 5 to 20 and client-side encryption",
@@ -128,7 +127,7 @@ def parts(seconds: int) -> dict[str, tuple[str, list[Test]]]:
         "marks": ("the scenarios and 3,000 swarm seeds reach every mark", one("marks", "ci/stages/marks.sh")),
         "rehearsal": ("--check-config agrees with a start for each damaged file of a host",
                       real("rehearsal", "rehearsal.py --full")),
-        "everyday": ("ordinary work with the recommended settings at its real size, and the cost of each step",
+        "everyday": ("ordinary work at its real size, and the cost of each step",
                      real("everyday", "everyday_work.py --full")),
         "failback": ("50,000 files are imported, mirrored, changed on the second site, and moved back",
                      [dataclasses.replace(test, command=f"DFS_FAILBACK_FILES=50000 {test.command}")
@@ -141,12 +140,9 @@ def parts(seconds: int) -> dict[str, tuple[str, list[Test]]]:
                      *one("erasure-swarm", f"{SIM} sweep --erasure {seeds} --time {seconds}s")]),
         "stream": ("50 power cuts, and 100 kills or pauses, of metadata servers that stream their journal",
                    suite.real("stream_soak", prefix="soak/")),
-        "stream-upgrade": ("a cluster of 0.5 with a million files gets the stream under load",
+        "stream-upgrade": ("a cluster of the previous release with a million files gets the stream under load",
                            suite.real("stream_upgrade", prefix="soak/")),
         "troubles": ("every fault that dfs status must name", real("troubles", "troubles.py --all")),
-        "upgrade": ("upgrades in every order",
-                    [dataclasses.replace(test, command=f"DFS_ALL_ORDERS=1 {test.command}")
-                     for test in suite.real("upgrade", prefix="soak/")]),
         "mount": ("third-party programs and test suites on a mount", suite.real("mount_soak", prefix="soak/")),
         "exec": ("SQLite and git for 200 seeds each, fsx and other programs under dfs-sim exec, and their replays",
                  suite.real("sim_exec_soak", prefix="soak/")),
@@ -159,7 +155,7 @@ def parts(seconds: int) -> dict[str, tuple[str, list[Test]]]:
                        [suite.hosts("soak/mount-unit", "hosts_mount")]),
         "mount-names": ("a mount that caches 10,000 names walks 200,000 files",
                         real("mount-names", "mount_names.py --cached-names 10000 --files 200000")),
-        "mount-traces": ("500 new system-call traces on three mounts in each mode, with and without extents",
+        "mount-traces": ("500 new system-call traces on three mounts in each mode",
                          [*real("mount-traces", f"mount_traces.py --seeds {now}..{now + 499}"),
                           *real("posix-traces", f"mount_traces.py --posix --jobs 8 --seeds {now}..{now + 499}")]),
         "write-behind": ("swarm seeds and traces with write-behind, and faults under a writing program for TIME",

@@ -42,21 +42,22 @@ GROUPS = {
     "lint": Group("formatters, linters and the tests of the scripts in ci/", 1200),
 }
 
-# Scenarios that decline the recommended settings still get the features of a new cluster.
-RECOMMENDED = "--recommended --features"
-
 # The sanitizer runtimes of Debian 12 do not start under a widely randomized address space.
 SANITIZED = "$(setarch -R true 2>/dev/null && echo setarch -R)"
 
-# These need their own number of metadata servers: with three, for example, the journal is not in etcd.
-FIXED_METADATA = ("bad-before-commit|backup-for-good|failed-operations|folders-outlive-metadata|three-takeovers|"
-                  "control-hosts-replaced|data-servers-away-together|secret-on-some-servers|"
-                  "journal-room-is-used-up|metadata-disks-fill-in-turn|udp-closed-on-two-leaders|in-sync-.*|"
-                  "async-files-share-a-sync|journal-takes-no-appends|removal-lost-in-a-failover")
+# These cannot run with two metadata servers, whose journal is in etcd.
+NEED_THREE_METADATA = ("three-takeovers|control-hosts-replaced|data-servers-away-together|secret-on-some-servers|"
+                       "udp-closed-on-two-leaders|in-sync-.*")
 
-# Besides the main pass, the gate runs each scenario in one of these, and the soak in the others.
-VARIANTS = {"failover": f"{RECOMMENDED} --metadata 3", "features": "--features", "old": "",
-            "two-metadata": "--metadata 2", "sealed": "--sealed"}
+# The options that make each variant of a cluster.
+VARIANTS = {"three-metadata": "--metadata 3", "two-metadata": "--metadata 2", "sealed": "--sealed",
+            "private": "--private"}
+
+# Besides the main pass, the gate runs each scenario in one variant, which it draws from these. The soak runs the rest.
+GATE_VARIANTS = ("three-metadata", "three-metadata", "two-metadata", "sealed", "private", "private")
+
+# The keys of a scenario, and the step of a script, that give a client a mount.
+HAS_MOUNTS = re.compile(r'"(mounts?|calls|edit|log)":|("|; )mount \w')
 
 PERTURBED_PART = 8  # in the gate, one in this many scenarios runs again in another environment
 
@@ -84,24 +85,24 @@ SHARED_FILES = {"two-creates": "1s", "two-appends": "1s", "two-edits": "1s", "co
                 "renames-that-recall": "3s"}  # scope -> when its race begins
 LOCK_AND_PAUSE = "lock-and-pause --from 1s --disks fast --overtakes 0 --hosts clients --crashes 0 --losses 0"
 LOCK_AND_FAILOVER = "lock-and-failover --from 1s --disks fast --overtakes 0 --hosts meta"
+MIGRATION = "--hosts metadata --disks fast --overtakes 0 --losses 0"
 
 
 @dataclasses.dataclass(frozen=True)
 class Scope:
     words: str
-    tier: str  # with the recommended settings
-    old_tier: str = "soak"  # with the released defaults
-    old_options: str = ""  # by default, that cluster also lacks the features
+    tier: str
+    private_tier: str | None = None  # of the same search in the private mode; None: it has no mounts
 
 
-def orders(name: str, tier: str, old_tier: str = "soak") -> dict[str, Scope]:
-    """The crashes run without features, so the private mode has them here."""
-    words = f"{name} --from {SHARED_FILES[name]} --disks fast --crashes 0 --overtakes 2"
-    return {name: Scope(words, tier, old_tier, "--features")}
+def orders(name: str, tier: str, private_tier: str = "soak") -> dict[str, Scope]:
+    return {name: Scope(f"{name} --from {SHARED_FILES[name]} --disks fast --crashes 0 --overtakes 2", tier,
+                        private_tier)}
 
 
-def crashes(name: str, tier: str, old_tier: str = "soak") -> dict[str, Scope]:
-    return {f"{name}-crashes": Scope(f"{name} --from {SHARED_FILES[name]} --losses 0 --overtakes 0", tier, old_tier)}
+def crashes(name: str, tier: str, private_tier: str = "soak") -> dict[str, Scope]:
+    words = f"{name} --from {SHARED_FILES[name]} --losses 0 --overtakes 0"
+    return {f"{name}-crashes": Scope(words, tier, private_tier)}
 
 
 # The quick ones take about two CPU seconds each. The gate has one for each scenario of sim/scenarios/explore.
@@ -109,33 +110,38 @@ SCOPES = {
     "put": Scope("one-put --disks fast", "soak"),
     "put-overtakes": Scope("one-put --overtakes 2 --losses 0", "soak"),
     "put-losses": Scope("one-put --overtakes 0 --crashes 0 --fault-overtakes 1", "gate"),
-    "overwrite": Scope("one-overwrite --from 10s --disks fast --losses 0", "quick", "gate"),
+    "overwrite": Scope("one-overwrite --from 10s --disks fast --losses 0", "quick"),
     "overwrite-slow-disks": Scope("one-overwrite --from 10s --disks slow --overtakes 0 --losses 0", "gate"),
     "overwrite-losses": Scope("one-overwrite --from 10s --disks fast --overtakes 0 --crashes 0 --fault-overtakes 1",
                               "soak"),
     "checkpoint": Scope("one-checkpoint --from 4s", "soak"),
     "checkpoint-crashes": Scope("one-checkpoint --from 4s --overtakes 0 --losses 0 --fault-overtakes 1", "gate"),
     "checkpoint-orders": Scope("one-checkpoint --from 4s --disks fast --losses 0 --overtakes 0 --fault-overtakes 2",
-                               "soak", old_options=ANY_ORDER),
+                               "soak"),
     "renames": Scope("two-renames --from 10s", "gate"),
     **orders("two-creates", "soak"), **crashes("two-creates", "gate"),
     **orders("two-appends", "soak"), **crashes("two-appends", "gate"),
     **orders("two-edits", "soak"), **crashes("two-edits", "gate"),
     **orders("commit-and-rename", "soak"), **crashes("commit-and-rename", "quick"),
     **orders("commit-and-unlink", "soak"), **crashes("commit-and-unlink", "gate"),
-    **orders("commit-and-put", "soak"), **crashes("commit-and-put", "gate", old_tier="gate"),
-    **orders("open-and-purge", "quick", old_tier="gate"), **crashes("open-and-purge", "soak"),
+    **orders("commit-and-put", "soak"), **crashes("commit-and-put", "gate", private_tier="gate"),
+    **orders("open-and-purge", "quick", private_tier="gate"), **crashes("open-and-purge", "soak"),
     **orders("lock-handover", "soak"), **crashes("lock-handover", "quick"),
     **orders("renames-that-recall", "soak"), **crashes("renames-that-recall", "quick"),
     # The mount keeps its session after the first pause, may lose it with the second, and loses it with the third.
-    "lock-and-pause-3s": Scope(f"{LOCK_AND_PAUSE} --pause 3s", "quick"),
-    "lock-and-pause-60s": Scope(f"{LOCK_AND_PAUSE} --pause 60s", "soak"),
-    "lock-and-pause-70s": Scope(f"{LOCK_AND_PAUSE} --pause 70s", "soak"),
-    "lock-and-failover-pauses": Scope(f"{LOCK_AND_FAILOVER} --crashes 0 --losses 0 --pause 5s", "gate"),
-    "lock-and-failover-crashes": Scope(f"{LOCK_AND_FAILOVER} --losses 0 --unsynced lose", "soak"),
+    "lock-and-pause-3s": Scope(f"{LOCK_AND_PAUSE} --pause 3s", "quick", "soak"),
+    "lock-and-pause-60s": Scope(f"{LOCK_AND_PAUSE} --pause 60s", "soak", "soak"),
+    "lock-and-pause-70s": Scope(f"{LOCK_AND_PAUSE} --pause 70s", "soak", "soak"),
+    "lock-and-failover-pauses": Scope(f"{LOCK_AND_FAILOVER} --crashes 0 --losses 0 --pause 5s", "gate", "soak"),
+    "lock-and-failover-crashes": Scope(f"{LOCK_AND_FAILOVER} --losses 0 --unsynced lose", "soak", "soak"),
     "failover-losses": Scope("one-takeover --from 20.01s --crashes 0 --overtakes 1", "gate"),
     "failover-crashes": Scope("one-takeover --from 20.01s --disks fast --losses 0 --overtakes 1", "soak"),
     "set-change": Scope("set-change-and-claim --from 9s --disks fast --crashes 0 --losses 0 --overtakes 1", "gate"),
+    "migration-local": Scope(f"migration-local --from 2s {MIGRATION}", "gate"),
+    "migration-first": Scope(f"migration-first-of-three --from 2s {MIGRATION} --unsynced lose", "gate"),
+    "migration-last": Scope(f"migration-last-of-three --from 3s {MIGRATION} --unsynced lose", "gate"),
+    "migration-first-torn": Scope(f"migration-first-of-three --from 2s {MIGRATION}", "soak"),
+    "migration-last-torn": Scope(f"migration-last-of-three --from 3s {MIGRATION}", "soak"),
     "copy-losses": Scope(f"one-copy --disks fast --crashes 0 {ANY_ORDER}", "gate"),
     "copy-crashes": Scope(f"one-copy --disks fast --losses 0 --hosts data,clients {ANY_ORDER}", "soak"),
     "copy-metadata-crashes": Scope("one-copy --disks fast --losses 0 --hosts meta --overtakes 0 --fault-overtakes 2",
@@ -287,27 +293,49 @@ def searches() -> list[Test]:
 
     tests = []
     for name, scope in SCOPES.items():
-        tests += in_tier(scope.tier, "sim", search(f"explore/{name}", f"{scope.words} --recommended"))
-        tests += in_tier(scope.old_tier, "sim", search(f"explore-old/{name}", f"{scope.words} {scope.old_options}"))
+        tests += in_tier(scope.tier, "sim", search(f"explore/{name}", scope.words))
+        if scope.private_tier is not None:
+            tests += in_tier(scope.private_tier, "sim", search(f"explore-private/{name}", f"{scope.words} --private"))
     return tests
 
 
-def variants_of(scenario: str) -> list[str]:
-    """The names of the variants that it allows, beginning with that of the gate."""
-    is_fixed = re.fullmatch(rf".*/({FIXED_METADATA})[.]json", scenario)
-    names = [name for name, options in VARIANTS.items() if not (is_fixed and "--metadata" in options)]
-    first = part_of(scenario, len(names))
-    return names[first:] + names[:first]
+@functools.cache
+def text_of(scenario: str) -> str:
+    with open(os.path.join(ROOT, scenario), encoding="utf-8") as file:
+        return file.read()
+
+
+def allows(scenario: str, variant: str) -> bool:
+    """Whether the variant changes the scenario's cluster, but nothing that the scenario is about."""
+    text = text_of(scenario)
+    if variant == "private":
+        return HAS_MOUNTS.search(text) is not None and not re.search(r'"(mount_mode|posix)":', text)
+    if variant == "sealed":
+        return True
+    stated = re.search(r'"metadata": *(\S)', text)
+    if stated is None:
+        return True
+    # A scenario that asks for three servers, or draws their number, must also pass with a witness in place of one.
+    needs_three = "meta3" in text or re.fullmatch(rf".*/({NEED_THREE_METADATA})[.]json", scenario)
+    return variant == "two-metadata" and stated[1] in "3{" and not needs_three
+
+
+def gate_variant(scenario: str) -> str:
+    names = [name for name in GATE_VARIANTS if allows(scenario, name)]
+    return names[part_of(scenario, len(names))]
 
 
 def variants() -> list[Test]:
     tests = []
     for name, options in VARIANTS.items():
-        allowed = [path for path in files(SCENARIOS) if name in variants_of(path)]
-        first = [path for path in allowed if variants_of(path)[0] == name]
-        rest = [path for path in allowed if path not in first] + ([SMALL_SCENARIOS] if name == "old" else [])
+        allowed = [path for path in files(SCENARIOS) if allows(path, name)]
+        first = [path for path in allowed if gate_variant(path) == name]
+        rest = [path for path in allowed if path not in first]
         tests += in_tier("gate", "sim", sweep(f"scenarios/{name}", f"{' '.join(first)} --seeds 1 {options}", 20))
         tests += in_tier("soak", "sim", sweep(f"scenarios/{name}-rest", f"{' '.join(rest)} --seeds 1 {options}", 60))
+    for name in ("three-metadata", "private"):
+        allowed = [path for path in files(SCRIPTS) if allows(path, name)]
+        tests += in_tier("gate", "sim", sweep(f"scripts/{name}", f"{' '.join(allowed)} --seeds 1 {VARIANTS[name]}", 30))
     return tests
 
 
@@ -315,14 +343,14 @@ def simulator(base: str) -> list[Test]:
     changed = f" --changed {base} --sample 4" if base else ""
     return [
         *in_tier("quick", "sim",
-                 sweep("quick/scenarios", f"{SCENARIOS} {SMALL_SCENARIOS} --seeds 1 {RECOMMENDED}", 80),
-                 sweep("quick/scripts", f"{SCRIPTS} --seeds 1 {RECOMMENDED}", 40),
+                 sweep("quick/scenarios", f"{SCENARIOS} {SMALL_SCENARIOS} --seeds 1", 80),
+                 sweep("quick/scripts", f"{SCRIPTS} --seeds 1", 40),
                  sweep("quick/swarm", "--seeds 1..40", 15)),
         *in_tier("gate", "sim",
                  sweep("regressions", f"{REGRESSIONS} --seeds own", 20),
-                 sweep("scenarios/old-scripts", f"{SCRIPTS} --seeds 1", 30),
                  sweep("swarm/more", "--seeds 41..200", 60),
-                 sweep("swarm/two-metadata", "--seeds 1..100 --metadata 2", 30),
+                 sweep("swarm/three-metadata", "--seeds 1..50 --metadata 3", 20),
+                 sweep("swarm/two-metadata", "--seeds 51..90 --metadata 2", 15),
                  stage("reach", 3),
                  stage("language", 20),
                  stage("why", 20),
@@ -335,10 +363,10 @@ def simulator(base: str) -> list[Test]:
         *in_tier("soak", "sim",
                  sweep("scenarios/plain", f"{SCENARIOS} --seeds 2", 60),
                  may_be_vacuous(sweep("scenarios/regressions", f"{REGRESSIONS} --seeds 1", 20)),
-                 sweep("scenarios/features-scripts", f"{SCRIPTS} --seeds 1 --features", 30),
-                 sweep("scenarios/scripts", f"{SCRIPTS} --seeds 2..3", 30),
+                 sweep("scripts/more", f"{SCRIPTS} --seeds 2..3", 30),
                  sweep("swarm/plain", "--seeds 201..600", 70),
-                 sweep("swarm/three-metadata", "--seeds 101..150 --metadata 3", 20),
+                 sweep("swarm/three-metadata-more", "--seeds 101..150 --metadata 3", 20),
+                 sweep("swarm/two-metadata-more", "--seeds 151..210 --metadata 2", 20),
                  stage("pcap", 50, tools=("tshark",), sources=CAPTURES),
                  Test("sim/drill", f"tests/drill/run.py {SIM}", RELEASE, 40),
                  Test("sim/page", f"tests/page/run {SIM} && tests/page/coverage {SIM}", RELEASE, 30,
@@ -427,10 +455,7 @@ def library(tree: str, sanitizers: str, name: str) -> Test:
 
 
 def real_clusters() -> list[Test]:
-    [traces] = real("mount_traces")  # without extents, it needs an older release
-    extents = dataclasses.replace(traces, name=f"{traces.name}-extents", command=f"{traces.command} --extents on")
-    tests = in_tier("gate", "real", extents,
-                    Test("real/scenarios", "ci/stages/scenarios-real.sh", RELEASE, 40, waits=True))
+    tests = in_tier("gate", "real", Test("real/scenarios", "ci/stages/scenarios-real.sh", RELEASE, 40, waits=True))
     for script in real_scripts():
         for function in cases(script):
             plain = real_test(script, function, "release", "real/")

@@ -3,6 +3,7 @@
 import ast
 import contextlib
 import io
+import json
 import os
 import re
 import shutil
@@ -140,29 +141,41 @@ class Tiers(unittest.TestCase):
         for name in suite.unit_names():
             self.assertEqual(len({name, f"unit-asan/{name.removeprefix('unit/')}"} & set(self.gate)), 1, name)
 
-    def test_each_scenario_runs_with_the_recommended_settings_and_in_one_variant(self) -> None:
+    def test_each_scenario_runs_as_written_and_in_one_variant(self) -> None:
         for name, pattern in (("scenarios", suite.SCENARIOS), ("scripts", suite.SCRIPTS)):
-            self.assertLessEqual({pattern, "--recommended"}, set(self.gate[f"sim/quick/{name}"].command.split()))
-        self.assertIn("sim/quick/scenarios", self.quick)
+            words = self.quick[f"sim/quick/{name}"].command.split()
+            self.assertIn(pattern, words)
+            self.assertEqual([word for word in words if word.startswith("--")], ["--seeds", "--coverage"])
         words = [word for name in suite.VARIANTS for word in self.gate[f"sim/scenarios/{name}"].command.split()]
         self.assertEqual(sorted(word for word in words if word.endswith(".json")), suite.files(suite.SCENARIOS))
 
-    def test_each_small_scenario_is_searched_with_the_recommended_settings(self) -> None:
+    def test_a_script_gets_three_metadata_servers_unless_it_states_their_number(self) -> None:
+        words = self.gate["sim/scripts/three-metadata"].command.split()
+        for path in suite.files(suite.SCRIPTS):
+            self.assertEqual(path in words, "metadata" not in json.loads(suite.text_of(path)).get("cluster", {}), path)
+
+    def test_no_scenario_repeats_a_default(self) -> None:
+        for path in suite.files("sim/scenarios/**/*.json"):
+            cluster = json.loads(suite.text_of(path)).get("cluster", {})
+            self.assertEqual([key for key in ("features", "acls", "packs", "stream", "erasure")
+                              if cluster.get(key) is True], [], path)
+
+    def test_each_small_scenario_is_searched_on_the_default_cluster(self) -> None:
         commands = [test.command.split() for test in schedule.matching(self.gate.values(), ["sim/explore"])]
-        self.assertEqual({f"sim/scenarios/explore/{words[1]}.json" for words in commands if "--recommended" in words},
+        self.assertEqual({f"sim/scenarios/explore/{words[1]}.json" for words in commands if "--private" not in words},
                          set(suite.files(suite.SMALL_SCENARIOS)))
 
-    def test_half_of_the_searches_with_mounts_use_the_posix_mode(self) -> None:
-        for tests in (self.quick.values(), self.gate.values(), [*self.everything, *soak.parts(1)["scopes"][1]]):
-            searches = [(test.command, (ROOT / f"sim/scenarios/explore/{found[1]}.json").read_text(encoding="utf-8"))
-                        for test in tests if (found := re.search(r"explore[.]sh (\S+)", test.command))]
-            is_posix = ["--recommended" in command and "mount_mode" not in text and "posix" not in text
-                        for command, text in searches if '"mounts"' in text]
-            self.assertGreaterEqual(2 * sum(is_posix), max(len(is_posix), 1))
+    def test_the_gate_covers_the_private_mode(self) -> None:
+        for name in ("sim/scenarios/private", "sim/scripts/private", "sim/explore-private"):
+            tests = schedule.matching(self.gate.values(), [name])
+            self.assertTrue(tests, name)
+            for test in tests:
+                self.assertRegex(test.command, r"([.]json|explore[.]sh) .*--private")
 
     def test_stored_data_and_the_previous_release_stay_in_the_gate(self) -> None:
         wanted = schedule.matching(self.everything, ["real/*_store"])
-        self.assertLessEqual({"real/upgrade/from_0_5", *(test.name for test in wanted)}, set(self.gate))
+        upgrades = {"real/upgrade/default_cluster", "real/upgrade/recommended_cluster"}
+        self.assertLessEqual({*upgrades, *(test.name for test in wanted)}, set(self.gate))
 
     def test_only_reports_depend_on_the_change(self) -> None:
         def names(*changed: str) -> set[str]:
