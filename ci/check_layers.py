@@ -96,6 +96,27 @@ EXCEPTIONS = {
     "apps/mount/system/place.h": ("apps/cli", "apps/csi"),
 }
 
+# The protocol that the code of core/wire/previous.h serves. When the version is raised, that code has to go.
+PREVIOUS_PROTOCOL = 9
+
+# What knows earlier releases, and the only files of the product that may use it: a pattern, and those files.
+EARLIER = (
+    (r"dfs_peer_is_previous|dfs_previous_\w+",
+     ("core/wire/previous.?", "core/data/member/hello.c", "core/meta/access/hello.c", "core/meta/persist/earlier.c",
+      "core/meta/sessions/mounts.c", "core/meta/tree/item.c")),
+    (r"DFS_PROTOCOL_PREVIOUS", ("core/wire/previous.c", "core/wire/version.?", "core/data/member/control.c")),
+    (r"DFS_FEATURE_(EXTENTS|SNAPSHOTS|FORMAT_\d|PACKS|STREAM|ERASURE)",
+     ("core/wire/schema/*.h", "core/meta/persist/earlier.c", "apps/cli/admin/cmd_features.c")),
+    (r"meta/persist/earlier\.h",
+     ("core/meta/meta.c", "core/meta/persist/[abe]*.[ch]", "core/meta/persist/replay.c", "core/meta/failover/upgrade.c",
+      "core/meta/failover/servers.c", "core/meta/failover/standby.c", "core/meta/failover/stream.c")),
+    (r"data/store/earlier\.h",
+     ("core/data/store/earlier.c", "core/data/store/marker.c", "core/data/store/packs/load.c",
+      "core/data/store/packs/scan.c")),
+    (r"cli/snapshot/earlier\.h",
+     tuple(f"apps/cli/snapshot/{name}.c" for name in ("earlier", "copies", "mirror", "store_local"))),
+)
+
 # Files of pure decisions: they may include only these headers and each other.
 PURE_FILES = tuple(f"core/meta/{noun}.{suffix}" for noun in PURE for suffix in ("c", "h"))
 PURE_MAY = ("core/base/*",) + tuple(f"core/meta/{noun}.h" for noun in PURE)
@@ -106,7 +127,7 @@ HANDLERS = tuple(f"core/meta/{folder}/" for folder in META[META.index("admit") +
 UPLOADS = ("content/expiry.c", "content/put_abort.c", "content/put_commit.c", "content/put_open.c")
 NOT_IN_HANDLERS = (
     (r"META_RECORD_(FILE_2|PLACE_2|TRASHED)|meta_name_prefer", "core/meta/tree/inode.h", ()),
-    (r"meta_(admit|finish|resolve|claims_hold|change_must_wait|format_is_readable|paths_are_full|recall_for_\w+)",
+    (r"meta_(admit|finish|resolve|claims_hold|change_must_wait|paths_are_full|recall_for_\w+)",
      "the request's intent", ()),
     # These learn what they change from the server's state.
     (r"meta_admit_again", "the request's intent", ("content/put_commit.c", "sharing/lock.c", "admin/forget.c")),
@@ -231,6 +252,22 @@ def check_include(path, header, quoted, root, complain):
         complain(f'"{header}": no arrow leads from {layer} to {target}')
 
 
+def check_earlier(path, text, complain):
+    for pattern, users in EARLIER:
+        for match in re.finditer(rf"\b({pattern})\b", text):
+            if not matches(path, users):
+                complain(match.start(), f"{match.group()}: only the files in EARLIER may know earlier releases")
+
+
+def check_previous(root):
+    path = pathlib.Path(root, "core/wire/version.h")
+    found = re.search(r"#define DFS_PROTOCOL_MOST (\d+)", path.read_text("utf-8")) if path.exists() else None
+    if found is None or int(found[1]) == PREVIOUS_PROTOCOL + 1:
+        return []
+    return [f"core/wire/version.h:1: protocol {PREVIOUS_PROTOCOL} is no longer the previous one; delete what serves it "
+            f"in {', '.join(EARLIER[0][1])}, and raise PREVIOUS_PROTOCOL in ci/check_layers.py"]
+
+
 def check_dirty_flags(root):
     """Each flag doubles the states of a dirty file. One in a struct that it embeds twice counts twice."""
     paths = glob.glob(os.path.join(root, "core/files/dirty/*.h"))
@@ -249,7 +286,7 @@ def check_dirty_flags(root):
 
 def check(root):
     """List of complaints, one a line: FILE:LINE: WHAT."""
-    complaints = check_dirty_flags(root)
+    complaints = check_dirty_flags(root) + check_previous(root)
     for path in sources(root):
         layer = layer_of(path)
         if layer is None:
@@ -264,9 +301,8 @@ def check(root):
 
         if path.startswith("core/"):
             check_conditionals(found, complain)
-        if path.startswith(("core/", "apps/")) and layer != "core/wire":
-            for match in re.finditer(r"\bDFS_PROTOCOL_\d+", text):
-                complain(match.start(), f"{match.group()}: name a capability of core/wire/capability.h instead")
+        if path.startswith(("core/", "apps/")):
+            check_earlier(path, text, complain)
         if path.startswith(HANDLERS):
             check_handler(path, text, complain)
         for offset, name, rest in found:
@@ -379,7 +415,9 @@ PLANTED = {  # file, text, and the words that have to be in the complaint (None:
     "conditional outside": ("net_real/a.c", "#ifdef __linux__\n#endif\n", None),
     "include in a comment": ("core/base/a.c", '/*\n#include "apps/app.h"\n*/\n// #include <jwt.h>\n', None),
     "comment in a string": ("core/base/a.c", 'const char *a = "/*";\n#include <jwt.h>\nconst char *b = "*/";\n', "only"),
-    "protocol number": ("core/meta/a.c", "int x = DFS_PROTOCOL_7;\n", "name a capability"),
+    "previous release": ("core/meta/a.c", "int x = dfs_peer_is_previous(9);\n", "may know earlier releases"),
+    "feature that is always on": ("core/meta/a.c", "int x = DFS_FEATURE_PACKS;\n", "may know earlier releases"),
+    "raised protocol": ("core/wire/version.h", f"#define DFS_PROTOCOL_MOST {PREVIOUS_PROTOCOL + 2}\n", "no longer"),
     "many flags": ("core/files/dirty/a.h", "struct files_dirty {\n" + "    bool a;\n" * 16 + "};\n", "16 booleans"),
     "no layer": ("tools/a.c", "int x;\n", "in no layer"),
 }

@@ -256,7 +256,6 @@ static void set_client_defaults(const char *profile, struct dfs_client_config *c
         client->request_timeout_ns = dfs_time_min(client->request_timeout_ns, GIVE_UP_DEFAULT_NS / 2);
     }
     client->is_long_lived = true;
-    client->least_version = DFS_SINCE_OBJECTS;
     json_decref(keys);
 }
 

@@ -12,9 +12,6 @@
 #define BACK_OFF_FIRST_NS (100 * DFS_MILLISECONDS)
 #define BACK_OFF_DOUBLINGS_MAX 4
 
-/* An auth that does not know KEEP closes the connection. One that is being restarted does so once, and then accepts none for a while. */
-#define HANG_UPS_MAX 3
-
 static const char *const phase_names[] = {
 #define X(name) #name,
     DFS_AUTH_CLIENT_PHASES(X)
@@ -128,7 +125,6 @@ static void begin(struct dfs_auth_client *client, uint32_t ask, const char *secr
     if (client->map != NULL) /* learned addresses come first once they are known to work from this host */
         dfs_finder_extend(&client->finder, &client->map->auth,
                           client->map->leader.port != 0 ? &client->map->auth.at[0] : &client->auth);
-    client->hang_ups = 0;
     client->trouble[0] = '\0';
     send_request(client, now, "command");
 }
@@ -245,23 +241,6 @@ static bool on_recv(struct dfs_auth_client *client, dfs_time_ns now, struct dfs_
     return try_again(client, DFS_UNREACHABLE, 0, now, "bad", ret_answer);
 }
 
-/* Auth has closed the connection in place of an answer. Returns true when it has to be an older one, which does not know the request: that ends the question. */
-static bool is_older(struct dfs_auth_client *client, struct dfs_auth_client_answer *ret_answer)
-{
-    client->hang_ups = client->is_open ? client->hang_ups + 1 : 0;
-    if ((client->ask != DFS_MSG_KEEP && client->ask != DFS_MSG_ACCESS_KEY) || client->hang_ups < HANG_UPS_MAX)
-        return false;
-    note_trouble(client, DFS_REFUSED,
-                 client->ask == DFS_MSG_ACCESS_KEY
-                     ? "the auth server is too old to serve S3 access keys; upgrade it"
-                     : "the auth server is too old to issue refresh credentials, which renew a login without the "
-                       "password; upgrade it");
-    *ret_answer = (struct dfs_auth_client_answer){
-        .status = DFS_REFUSED, .words = client->trouble, .words_count = strlen(client->trouble)};
-    end(client, "closed");
-    return true;
-}
-
 bool dfs_auth_client_step(struct dfs_auth_client *client, const struct dfs_event *event, dfs_time_ns now,
                           struct dfs_auth_client_answer *ret_answer)
 {
@@ -295,7 +274,7 @@ bool dfs_auth_client_step(struct dfs_auth_client *client, const struct dfs_event
                 end(client, "closed");
                 return true;
             }
-            return is_older(client, ret_answer) || try_again(client, DFS_UNREACHABLE, 0, now, "closed", ret_answer);
+            return try_again(client, DFS_UNREACHABLE, 0, now, "closed", ret_answer);
         }
         return false;
     case DFS_AUTH_CLIENT_WAITING:

@@ -35,8 +35,7 @@ struct dfs_auth_client {
     enum dfs_auth_client_phase phase;
     dfs_time_ns deadline; /* DFS_NEVER while IDLE */
     dfs_time_ns give_up_at;
-    bool is_open;      /* auth has accepted the connection */
-    uint32_t hang_ups; /* in a row: it closed such a connection in place of an answer */
+    bool is_open; /* auth has accepted the connection */
     uint32_t request;
     uint32_t ask;     /* the number of the message */
     const void *body; /* of another message than LOGIN and REFRESH */

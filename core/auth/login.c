@@ -438,10 +438,10 @@ void dfs_auth_on_keys_get(struct dfs_auth_logins *logins, struct dfs_link *link,
 {
     const struct dfs_auth_registry *registry = logins->registry;
     struct dfs_w_token_key keys[DFS_TOKEN_KEYS_MAX];
-    struct dfs_m_keys answer = {
-        .is_extended = m->reserved == DFS_WANTS_KEYS_2, .keys = keys, .release = registry->config->release};
+    struct dfs_m_keys answer = {.is_extended = true, .keys = keys, .release = registry->config->release};
     const dfs_duration_ns alone_ns = dfs_auth_registry_alone_ns(registry);
 
+    (void)m;
     if (!may_serve(dfs_auth_registry_keys_refusal(registry), link, request))
         return;
     if (link->peer.kind != DFS_PEER_NODE) {

@@ -8,8 +8,7 @@ dfs_time_ns dfs_auth_rehearsal_step(struct dfs_auth_rehearsal *rehearsal, const 
 
     /* Without a connection, it keeps opening new ones anyway. */
     if (follow->link.open && registry->rank.place == DFS_AUTH_FOLLOWS && !registry->stopping)
-        target =
-            (struct dfs_probe_target){.addr = *dfs_finder_addr(&follow->finder), .role = DFS_ROLE_AUTH, .echoes = true};
+        target = (struct dfs_probe_target){.addr = *dfs_finder_addr(&follow->finder), .role = DFS_ROLE_AUTH};
     dfs_probe_aim(&rehearsal->primary, &target, now);
     return dfs_probe_step(&rehearsal->primary, registry->env, follow->links, now, 0);
 }

@@ -279,7 +279,6 @@ void dfs_client_backup_start(struct dfs_client *client, uint64_t id, const struc
     dfs_client_request_init(&backup->request, &client->session, &backup->base, send_request, on_answer);
     backup->client = client;
     backup->sink = wanted->sink;
-    backup->request.least = DFS_SINCE_BACKUPS;
     client->env.rng->random(client->env.ctx, DFS_RNG_ID, operation->bytes, sizeof operation->bytes);
     dfs_id_make_random(operation);
     dfs_client_request_start(&backup->request);

@@ -7,28 +7,6 @@
 /* A server that runs and is only a standby explains least. One that lacks etcd or auth explains why none serves. */
 enum rank { RANK_RUNS, RANK_DOWN, RANK_LACKS, RANK_TOLD };
 
-/* Released servers explain UNAVAILABLE only in text. */
-static enum dfs_outage outage_of_released(const char *reason)
-{
-    static const struct {
-        const char *phrase;
-        enum dfs_outage outage;
-    } phrases[] = {
-        {"shared journal is unavailable", DFS_OUTAGE_NO_JOURNAL},
-        {"share does not answer", DFS_OUTAGE_NO_JOURNAL},
-        {"auth server's public keys", DFS_OUTAGE_NO_KEYS},
-        {"public keys of auth", DFS_OUTAGE_NO_KEYS},
-        {"; the leader is at ", DFS_OUTAGE_OTHER_LEADER},
-        {"; the one at ", DFS_OUTAGE_OTHER_LEADER},
-        {"; ", DFS_OUTAGE_WITH_REMEDY},
-    };
-
-    for (size_t i = 0; i < sizeof phrases / sizeof phrases[0]; i++)
-        if (strstr(reason, phrases[i].phrase) != NULL)
-            return phrases[i].outage;
-    return DFS_OUTAGE_NOT_SERVING;
-}
-
 /* A server that has trouble with etcd sends its own remedy, which is cut off `reason`. */
 static enum rank find_remedy(bool has_others, enum dfs_status status, uint8_t outage, char *reason,
                              const char **ret_remedy)
@@ -40,7 +18,7 @@ static enum rank find_remedy(bool has_others, enum dfs_status status, uint8_t ou
                                  : "start dfs-meta there; if it is running, check its log and the network";
         return RANK_DOWN;
     }
-    switch (outage != DFS_OUTAGE_UNTOLD ? (enum dfs_outage)outage : outage_of_released(reason)) {
+    switch ((enum dfs_outage)outage) {
     case DFS_OUTAGE_NO_JOURNAL:
         *ret_remedy =
             "start the etcd members that are down (dfs-control on control hosts); if they run, check the network";
@@ -52,12 +30,12 @@ static enum rank find_remedy(bool has_others, enum dfs_status status, uint8_t ou
         *ret_remedy = "check the network, or list all metadata servers in the profile";
         return RANK_RUNS;
     case DFS_OUTAGE_WITH_REMEDY:
+    case DFS_OUTAGE_UNTOLD:
         if (told == NULL)
             break;
         *told = '\0';
         *ret_remedy = told + 2;
         return RANK_TOLD;
-    case DFS_OUTAGE_UNTOLD:
     case DFS_OUTAGE_NOT_SERVING:
         break;
     }

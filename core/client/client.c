@@ -229,7 +229,7 @@ struct dfs_client *dfs_client_new(const struct dfs_client_config *config, const 
     dfs_client_budget_init(&client->budget, config);
     dfs_client_transfers_init(&client->transfers, env);
     dfs_client_commands_init(&client->commands, env, config, &client->clock);
-    client->commands.protocol = &client->session.last_version;
+    client->commands.protocol = &client->session.version;
     dfs_client_clones_init(client);
     dfs_client_identity_init(&client->identity, env, config, &client->clock, &client->commands, &client->links,
                              on_identity_changed);

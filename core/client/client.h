@@ -36,8 +36,7 @@ struct dfs_client_config {
     dfs_duration_ns unreached_after_ns; /* the limit for one that never did; 0: 30 s */
     bool is_long_lived;                 /* once any command has succeeded, all wait for give_up_after_ns */
     enum dfs_client_unsealed unsealed;
-    uint32_t plan_blocks;   /* in the cache of plans */
-    uint16_t least_version; /* of the protocol; with an older metadata server, every request ends with REFUSED */
+    uint32_t plan_blocks; /* in the cache of plans */
     /* Called for each RECALL. It must not step the client. NULL: they are ignored. */
     void (*recall)(void *ctx, const struct dfs_m_recall *recall);
     uint16_t protocol_cap; /* for the simulator: negotiates like a release with this protocol; 0: the newest */
@@ -121,11 +120,11 @@ struct dfs_client_put {
     bool
         rereadable; /* the source can be pulled again (a file): a failed block is read anew; otherwise its frames are kept until done */
     bool grows;     /* the source is being written: PUT_GREW tells how much of it is there. Size unknown, rereadable */
-    bool in_folder; /* into the folder that is there now; older metadata: REFUSED */
-    uint32_t sets;  /* DFS_SETS_... of `attributes`; older metadata ignores them */
+    bool in_folder; /* into the folder that is there now */
+    uint32_t sets;  /* DFS_SETS_... of `attributes` */
     struct dfs_w_attributes attributes;
     /* The file consists of these parts, DFS_RUNS_PAGE_MAX at the most; copied. The source has the new blocks, one behind the other, and size_bytes is their
-     * sum. It is rereadable. NOT_FOUND: a version is gone, so store the whole file. parts_count 0: the source is the file. Older metadata: REFUSED. */
+     * sum. It is rereadable. NOT_FOUND: a version is gone, so store the whole file. parts_count 0: the source is the file. */
     const struct dfs_client_part *parts;
     uint32_t parts_count;
     const char *from; /* the path of the older versions; NULL: `path` */
@@ -146,7 +145,7 @@ struct dfs_client_put {
     const struct dfs_w_source *sources; /* one for each CLONE patch; copied. Then DFS_CLONE_PATCHES_MAX applies */
     uint32_t sources_count;
     bool is_exact; /* as in PUT_OPEN_2 */
-    /* As in PUT_OPEN_2; NULL: none. With any of these four, metadata older than version 7: REFUSED. */
+    /* As in PUT_OPEN_2; NULL: none. */
     bool is_object;
     bool discards;
     const char *required;
@@ -154,7 +153,7 @@ struct dfs_client_put {
     bool knows_versions;                     /* as in PUT_OPEN_2 */
     const struct dfs_w_property *properties; /* of the new version; copied */
     uint32_t properties_count;
-    /* As in PUT_COMMIT_2 and PUT_OPEN_2; copied. With any of these three, metadata older than version 8: REFUSED. */
+    /* As in PUT_COMMIT_2 and PUT_OPEN_2; copied. */
     const struct dfs_w_exact *exact; /* NULL: none */
     struct dfs_w_past revives;       /* of a CLONE; tick 0: none */
     uint8_t replaces;
@@ -203,7 +202,7 @@ struct dfs_client_get {
     uint64_t last;
     bool ordered;     /* pushes in ascending order (standard output) */
     bool skips_holes; /* not with `ordered`: what is never pushed reads as zeros. The last byte is always pushed */
-    /* This one, wherever it is now, also in the trash; zeros: what is at the path. Older metadata: REFUSED. */
+    /* This one, wherever it is now, also in the trash; zeros: what is at the path. */
     struct dfs_id file;
     enum dfs_get_use use;
     struct dfs_id prefer; /* a block that this data server has is read only from there; zeros: none */

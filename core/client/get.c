@@ -283,7 +283,7 @@ void dfs_client_get_ask(const struct client_get *get, struct client_request *req
     /* Many versions of a sliced file are read only once, so only a second request gets slices beyond its range. */
     const bool is_wide = get->use != DFS_GET_DOWNLOAD && dfs_client_plans_have(&get->client->plans, &get->file_wanted);
     /* Once the client knows the id, it asks for that. So metadata finds the file also when another client has renamed it meanwhile. */
-    const struct dfs_m_get_open m = {.is_extended = get->client->session.version >= DFS_SINCE_NEGOTIATION,
+    const struct dfs_m_get_open m = {.is_extended = true,
                                      .path = dfs_text_of(get->path),
                                      .version = get->version,
                                      .file = get->planned ? get->file : get->file_wanted,
@@ -291,7 +291,6 @@ void dfs_client_get_ask(const struct client_get *get, struct client_request *req
                                      .offset = offset,
                                      .end = is_wide ? 0 : get->range_last + 1};
 
-    /* Before metadata has said its version it gets the older message, and answers with GET_PLAN_2 if it knows that. */
     dfs_client_request_send(request, DFS_MSG_GET_OPEN, &m);
 }
 
@@ -354,11 +353,8 @@ static bool page_is_good(const struct client_get *get, const struct dfs_m_get_pl
         return false;
     if (m->seals_count != 0 && m->seals_count != m->plan_count)
         return false;
-    /* Older metadata knows only files whose blocks are their own. */
     for (uint32_t i = 0; i < m->plan_count; i++)
-        if ((!m->is_extended && (!dfs_id_equal(&m->plan[i].grant.block.file, &m->file) ||
-                                 m->plan[i].grant.block.index != m->first_block + i)) ||
-            dfs_grant_operation(&m->plan[i].grant) != DFS_GRANT_READ)
+        if (dfs_grant_operation(&m->plan[i].grant) != DFS_GRANT_READ)
             return false;
     return true;
 }
@@ -442,7 +438,6 @@ static void seek(struct client_get *get, uint64_t offset)
     get->next = get->page_first = 0;
     get->next_offset = get->planned_offset = offset;
     get->base.done_bytes = offset - get->first;
-    get->open.least = DFS_SINCE_EXTENTS;
 }
 
 void dfs_client_get_replan(struct client_get *get)
@@ -756,7 +751,6 @@ void dfs_client_get_start(struct dfs_client *client, uint64_t id, const struct d
     dfs_client_local_init(&get->pushes, &client->transfers, get, on_pushed);
     dfs_client_local_init(&get->finish, &client->transfers, get, on_finished);
     dfs_client_request_init(&get->open, &client->session, &get->base, open_send, open_answered);
-    get->open.least = dfs_id_is_zero(&wanted->file) ? 0 : DFS_SINCE_DIRECTORIES;
     if (fault != NULL)
         dfs_client_get_fail(get, DFS_BAD_REQUEST, fault);
     else if (wanted->first > wanted->last)

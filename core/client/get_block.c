@@ -374,7 +374,7 @@ static void report_bad(struct client_get_block *block, const struct dfs_w_replic
                        bool stays_closed)
 {
     struct client_session *session = &client_of(block)->session;
-    const struct dfs_m_block_bad m = {.is_extended = stays_closed && session->version >= DFS_SINCE_SEALING,
+    const struct dfs_m_block_bad m = {.is_extended = true,
                                       .block = block->granted.grant.block,
                                       .node = replica->node,
                                       .status = (uint8_t)status,
@@ -999,7 +999,6 @@ void dfs_client_get_block_start(struct client_get *get, const struct client_want
     range_choose(block, want);
     dfs_client_grant_copy(&want->planned->grant, &block->granted);
     block->lost = want->planned->lost != 0;
-    block->plan.least = get->open.least;
     block->is_extra = get->base.needs_no_slot || (get->use == DFS_GET_AHEAD && is_head(block));
     if (!block->is_extra)
         dfs_client_slot_take(&get->client->budget);

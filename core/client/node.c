@@ -6,6 +6,7 @@
 #include "core/env/trace.h"
 #include "core/wire/cause.h"
 #include "core/wire/grant.h"
+#include "core/wire/version.h"
 
 #include <string.h>
 
@@ -162,8 +163,8 @@ static void connect_node(struct client_node *node, const struct dfs_addr *addr)
 {
     struct client_nodes *nodes = node->nodes;
     const struct client_identity *identity = nodes->identity;
-    const struct dfs_m_hello hello = {.version = DFS_PROTOCOL_LEAST,
-                                      .token = {.at = identity->token, .count = identity->token_count}};
+    const struct dfs_m_hello hello =
+        dfs_version_hello((struct dfs_text){identity->token, identity->token_count}, nodes->config->protocol_cap);
 
     enter(node, CLIENT_NODE_CONNECTING, "command");
     node->addr = *addr;
@@ -458,6 +459,8 @@ static void on_hello_answer(struct client_node *node, const struct dfs_incoming 
     char host[DFS_HOST_TEXT_BYTES];
 
     node->hello = 0;
+    if (in->number == DFS_MSG_WELCOME)
+        return;
     if (!dfs_client_is_status(in, &answer))
         answer.status = DFS_BAD_REQUEST;
     if (answer.status == DFS_OK)

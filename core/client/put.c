@@ -323,8 +323,7 @@ static void resume_answered(struct client_request *request, const struct dfs_inc
 static bool resume(struct client_put *put, struct client_request *request, const struct client_status *answer)
 {
     DFS_ASSERT(request != &put->open && request != &put->resume);
-    if (answer->status != DFS_UPLOAD_LOST || put->parts != NULL ||
-        put->client->session.version < DFS_SINCE_RESUMPTION || !may_begin_again(put))
+    if (answer->status != DFS_UPLOAD_LOST || put->parts != NULL || !may_begin_again(put))
         return false;
     DFS_GATE_STAY(&put->client->env, &dfs_client_put_gate, put->phase, "UPLOAD_LOST");
     dfs_client_command_error(&put->base, answer->status, answer->words);
@@ -355,9 +354,6 @@ void dfs_client_put_refused(struct client_put *put, struct client_request *reque
         dfs_client_request_start_after(request, wait_ns);
     } else if (!is_loss(answer->status) || put->phase == CLIENT_PUT_OPENING) {
         put->is_refused = put->commits_sent <= 1 || !dfs_client_is_about_token(answer->status);
-        /* After a failover to an older server, the session refuses without asking what became of the commit. */
-        if (answer->status == DFS_REFUSED && request->least > put->client->session.version)
-            put->is_refused = false;
         dfs_client_put_fail(put, answer->status, answer->words);
     } else if (!put->can_begin_again && resume(put, request, answer)) {
         return;
@@ -578,30 +574,13 @@ static void on_keepalive(struct client_timer *timer)
         dfs_client_request_start(put->resumed ? &put->resume : &put->keepalive);
 }
 
-static bool has_object_fields(const struct client_put *put)
-{
-    return put->is_object || put->discards || put->extras.required[0] != '\0' || put->extras.consumed[0] != '\0';
-}
-
-static bool has_tree_fields(const struct client_put *put)
-{
-    return put->extras.exact != NULL || put->revives.tick != 0 || put->replaces != 0;
-}
-
-bool dfs_client_put_is_new(const struct client_put *put)
-{
-    return put->client->session.version >= DFS_SINCE_DIRECTORIES &&
-           (put->in_folder || put->entry != 0 || put->sets != 0 || put->parts != NULL || put->is_patch ||
-            has_object_fields(put) || has_tree_fields(put) || put->extras.noted != NULL);
-}
-
 static void source_grew(struct client_put *put);
 
 /* The plan ------------------------------------------------------------------------------------------------------------------- */
 
 static struct dfs_m_put_open open_message(struct client_put *put, const struct dfs_id *file)
 {
-    return (struct dfs_m_put_open){.is_extended = dfs_client_put_is_new(put) || !dfs_id_is_zero(file),
+    return (struct dfs_m_put_open){.is_extended = true,
                                    .operation = put->operation,
                                    .path = dfs_text_of(put->entry != 0 ? "" : put->path),
                                    .size_bytes = put->size_wanted,
@@ -1006,22 +985,6 @@ bool dfs_client_put_grew(struct dfs_client *client, const struct dfs_client_put_
     return true;
 }
 
-/* The version has to be known before a message is chosen. */
-static uint16_t least_version(const struct client_put *put)
-{
-    if (put->ack == DFS_ACK_AVAILABLE)
-        return DFS_SINCE_ACK_AVAILABLE;
-    if (has_tree_fields(put))
-        return DFS_SINCE_EXACT_COPIES;
-    if (has_object_fields(put))
-        return DFS_SINCE_OBJECTS;
-    if (put->entry != 0 || put->is_patch)
-        return put->edit.kind == DFS_EDIT_REBASE || put->sources != NULL ? DFS_SINCE_CLONES : DFS_SINCE_SESSIONS;
-    if (put->in_folder || put->parts != NULL || put->extras.noted != NULL)
-        return DFS_SINCE_DIRECTORIES;
-    return put->sets != 0 ? DFS_PROTOCOL_LEAST : 0;
-}
-
 void dfs_client_put_start(struct dfs_client *client, uint64_t id, const struct dfs_client_put *wanted)
 {
     const char *fault = wanted->entry != 0 ? NULL : dfs_client_path_fault(wanted->path);
@@ -1093,12 +1056,8 @@ void dfs_client_put_start(struct dfs_client *client, uint64_t id, const struct d
     dfs_client_request_init(&put->place, &client->session, &put->base, place_send, place_answered);
     dfs_client_request_init(&put->keepalive, &client->session, &put->base, keepalive_send, keepalive_answered);
     dfs_client_request_init(&put->resume, &client->session, &put->base, resume_send, resume_answered);
-    put->resume.least = DFS_SINCE_RESUMPTION;
     dfs_client_put_commit_init(put);
-    put->open.least = least_version(put);
-    put->commit.least = put->open.least;
-    put->wants_spare = wanted->is_awaited && put->parts == NULL && put->size_wanted <= CLIENT_SPARE_BYTES &&
-                       (put->size_wanted > 0 || client->session.version >= DFS_SINCE_EMPTY_SPARES);
+    put->wants_spare = wanted->is_awaited && put->parts == NULL && put->size_wanted <= CLIENT_SPARE_BYTES;
     begin(put);
     open_start(put);
 }

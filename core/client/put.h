@@ -150,8 +150,6 @@ void dfs_client_put_end(struct client_put *put, const struct dfs_m_put_done *m,
                         const struct dfs_w_item *item); /* ends, stored; `item` may be NULL */
 /* Whether an empty upload has sent its commit ahead of this plan. */
 bool dfs_client_put_has_plan(const struct dfs_client *client, const struct dfs_m_put_plan *plan);
-/* The upload asks for what only metadata of version 3 knows, and this one does. */
-bool dfs_client_put_is_new(const struct client_put *put);
 void dfs_client_put_lease_renewed(struct client_put *put);
 /* A block has ended, or the source has: starts the commit if nothing else is left to do. */
 void dfs_client_put_moved_on(struct client_put *put, const char *why);

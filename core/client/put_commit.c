@@ -72,11 +72,8 @@ static void commit_send(struct client_request *request)
     const uint32_t patches = (uint32_t)dfs_min(put->patches_count - first_patch, patches_per_page(put));
     const uint32_t first_source = sources_of(put, first_patch);
     /* The server leaves any stream's missing replicas to repair, and must know that again when the commit is repeated. */
-    const bool is_once = (!put->rereadable || put->cut_by_size) && put->client->session.version >= DFS_SINCE_RESUMPTION;
-    /* Older servers reject the bits that they do not know. */
-    const uint32_t known = DFS_SETS_ALL | (put->client->session.version >= DFS_SINCE_ACLS ? DFS_SETS_NO_SET_ID : 0) |
-                           (put->client->session.version >= DFS_SINCE_WRITE_TIMES ? DFS_SETS_WRITE_TIME : 0);
-    struct dfs_m_put_commit m = {.is_extended = dfs_client_put_is_new(put) || is_once,
+    const bool is_once = !put->rereadable || put->cut_by_size;
+    struct dfs_m_put_commit m = {.is_extended = true,
                                  .file = put->file,
                                  .epoch = put->epoch,
                                  .last = is_last_page(put),
@@ -85,7 +82,7 @@ static void commit_send(struct client_request *request)
                                  .digest = put->digest,
                                  .receipts = count > 0 ? put->receipts + first : NULL, /* an empty file */
                                  .receipts_count = count,
-                                 .sets = put->sets & known,
+                                 .sets = put->sets,
                                  .attributes = put->attributes,
                                  .once = is_once,
                                  .edit = put->edit,
@@ -115,11 +112,6 @@ void dfs_client_put_commit_start(struct client_put *put)
     dfs_client_request_stop(&put->keepalive);
     put->digest = digest_of(put);
     put->committed = 0;
-    if (put->extras.noted != NULL && put->commit.least < DFS_SINCE_DIRECTORIES)
-        put->commit.least = DFS_SINCE_DIRECTORIES;
-    if (put->commit.least == 0)
-        put->commit.least =
-            DFS_PROTOCOL_LEAST; /* its form depends on the version, which a new connection does not know at first */
     /* While `resume` runs, its answer starts the commit. It is not stopped, because the session aborts an upload whose plan comes unasked. */
     if (!dfs_client_request_is_running(&put->resume))
         dfs_client_request_start(&put->commit);

@@ -7,8 +7,6 @@
 #include "core/wire/cause.h"
 #include "core/wire/version.h"
 
-#include <string.h>
-
 static const char *const phase_names[] = {
 #define X(name) #name,
     CLIENT_SESSION_PHASES(X)
@@ -87,36 +85,23 @@ static void note_answer(struct client_session *session, const struct client_requ
 
 /* The connection -------------------------------------------------------------------------------------------------------------- */
 
-static uint16_t least_of(const struct client_session *session, const struct client_request *request)
+/* With several metadata servers, requests wait for the reply to HELLO, because only the leader welcomes a client.
+ * Otherwise a change could be queued at a standby while another server refuses it, and be made when the standby leads. */
+static bool may_send(const struct client_session *session)
 {
-    return request->least > session->config->least_version ? request->least : session->config->least_version;
-}
-
-/*
- * Metadata closes the connection at a message that it does not know. So a request that depends on its version waits for the answer to HELLO.
- *
- * With several metadata servers each request does, because only the leading one says OK. Otherwise a change could lie in the connection to a standby while
- * another server refuses it, and be done when the standby leads.
- *
- * After a HELLO of version 1 each request does too. Metadata may only have been restarted, and would serve it as for an old client: without seals.
- */
-static bool may_send(const struct client_session *session, const struct client_request *request)
-{
-    if (least_of(session, request) == 0 && !has_others(session) && !session->hello_old)
-        return true;
-    return session->hello == 0 && session->version >= least_of(session, request);
+    return session->hello == 0 || !has_others(session);
 }
 
 /* Sends the requests that are not on the connection yet, in order, until the window is full. */
 static void send_unsent(struct client_session *session)
 {
-    if (!is_connected(session) || session->reset_due || session->unsent == 0)
+    if (!is_connected(session) || session->reset_due || session->unsent == 0 || !may_send(session))
         return;
     dfs_list_each(at, &session->requests)
     {
         struct client_request *request = dfs_container_of(at, struct client_request, link);
 
-        if (request->waiting || request->id != 0 || !may_send(session, request))
+        if (request->waiting || request->id != 0)
             continue;
         if (session->window >= session->config->bounds.session_window)
             return;
@@ -146,23 +131,11 @@ static void wait_with(struct client_session *session, struct client_request *req
     dfs_client_timer_set_after(&request->timer, wait_ns);
 }
 
-static void send_hello(struct client_session *session, struct dfs_text token)
-{
-    const uint16_t most = dfs_version_capped(DFS_PROTOCOL_MOST, session->config->protocol_cap);
-    const struct dfs_m_hello hello = {.is_extended = !session->hello_old && most > DFS_PROTOCOL_LEAST,
-                                      .version = DFS_PROTOCOL_LEAST,
-                                      .least = DFS_PROTOCOL_LEAST,
-                                      .most = most,
-                                      .token = token};
-
-    DFS_ASSERT(session->hello != 0);
-    session->version = DFS_PROTOCOL_LEAST;
-    dfs_link_send(&session->link, session->hello, DFS_MSG_HELLO, &hello);
-}
-
 static void connect_now(struct client_session *session, const char *why)
 {
     const struct client_identity *identity = session->identity;
+    const struct dfs_m_hello hello =
+        dfs_version_hello((struct dfs_text){identity->token, identity->token_count}, session->config->protocol_cap);
 
     DFS_ASSERT(session->hello == 0 && session->window == 0);
     session->goes_on = false;
@@ -173,7 +146,7 @@ static void connect_now(struct client_session *session, const char *why)
     session->serial = identity->serial;
     session->heard_at = session->clock->now;
     session->hello = dfs_link_request(&session->link);
-    send_hello(session, (struct dfs_text){.at = identity->token, .count = identity->token_count});
+    dfs_link_send(&session->link, session->hello, DFS_MSG_HELLO, &hello);
     dfs_client_timer_set_after(&session->timer, connect_timeout_ns(session));
     send_unsent(session);
 }
@@ -267,56 +240,6 @@ static void reset(struct client_session *session, const char *why)
         disconnected(session, why);
 }
 
-/* The first request that this metadata does not know; NULL: there is none, or the version of metadata is not known yet. */
-static struct client_request *find_too_new(struct client_session *session)
-{
-    if (!is_connected(session) || session->reset_due || session->hello != 0)
-        return NULL;
-    dfs_list_each(at, &session->requests)
-    {
-        struct client_request *request = dfs_container_of(at, struct client_request, link);
-
-        if (!request->waiting && least_of(session, request) > session->version)
-            return request;
-    }
-    return NULL;
-}
-
-static void refuse(struct client_session *session, struct client_request *request)
-{
-    char words[CLIENT_WORDS_BYTES];
-    struct dfs_m_status status = {.status = DFS_REFUSED};
-    const struct dfs_incoming answer = {.number = DFS_MSG_STATUS, .body = &status};
-
-    dfs_client_say(words,
-                   "the metadata server is too old for this request: it supports protocol version %u, but %u is "
-                   "required; upgrade it first",
-                   session->version, least_of(session, request));
-    status.words = dfs_text_of(words);
-    dfs_client_request_stop(request);
-    request->answered(request, &answer);
-}
-
-/* A metadata server that restarts closes the connection at HELLO_2, as one of version 1 does. So a request is refused as
- * too new only after so many times. */
-#define HELLO_CLOSED_SURE 3
-
-/* Sends the requests that this metadata knows, and answers the others with REFUSED. */
-static void send_or_refuse(struct client_session *session)
-{
-    struct client_request *request;
-
-    send_unsent(session);
-    while ((request = find_too_new(session)) != NULL) {
-        if (session->hello_old && session->hello_closed < HELLO_CLOSED_SURE) {
-            session->hello_old = false;
-            reset(session, "hello");
-            return;
-        }
-        refuse(session, request);
-    }
-}
-
 /* Metadata has requests, and is silent. */
 static void leave_silent(struct client_session *session)
 {
@@ -400,7 +323,7 @@ static void on_request_timer(struct client_timer *timer)
         session->unsent++;
         dfs_list_remove(&request->link); /* behind those that were ready before it */
         dfs_list_push(&session->requests, &request->link);
-        send_or_refuse(session);
+        send_unsent(session);
         return;
     }
     /* The connection loses no message: while metadata answers other requests, it still has this one. */
@@ -450,7 +373,7 @@ void dfs_client_request_start(struct client_request *request)
     if (session->phase == CLIENT_SESSION_IDLE && !dfs_client_identity_is_pending(session->identity))
         connect_now(session, "command");
     else
-        send_or_refuse(session);
+        send_unsent(session);
 }
 
 void dfs_client_request_start_after(struct client_request *request, dfs_duration_ns wait_ns)
@@ -674,25 +597,12 @@ static void on_hello_answer(struct client_session *session, const struct dfs_inc
     session->reached = true;
     if (in->number == DFS_MSG_WELCOME) {
         session->refresh = 0;
-        session->hello_closed = 0;
         session->version = ((const struct dfs_m_welcome *)in->body)->version;
-        session->last_version = session->version;
-        if (session->version >= DFS_SINCE_DISCOVERY)
-            dfs_discovery_on_admitted(&session->discovery);
-        send_or_refuse(session);
+        dfs_discovery_on_admitted(&session->discovery);
+        send_unsent(session);
         return;
     }
-    if (dfs_client_is_status(in, &answer) && answer.status == DFS_OK) {
-        if (session->hello_old && strcmp(answer.words, DFS_WORDS_KNOWS_HELLO_2) == 0) {
-            session->hello_old = false;
-            reset(session, "hello");
-        } else {
-            session->last_version = session->version;
-            send_or_refuse(session);
-        }
-        return;
-    }
-    if (in->number != DFS_MSG_STATUS)
+    if (in->number != DFS_MSG_STATUS || answer.status == DFS_OK)
         answer.status = DFS_BAD_REQUEST;
     reset(session, "hello");
     if (answer.status == DFS_UNAVAILABLE) {
@@ -780,20 +690,14 @@ static void on_closed(struct client_session *session, const struct dfs_event *ev
     const enum dfs_status status = event->net.status == DFS_OK ? DFS_UNREACHABLE : event->net.status;
     const uint32_t wrong_hosts = event->net.wrong_host ? session->wrong_hosts + 1 : 0;
     const bool was_open = session->phase == CLIENT_SESSION_OPEN;
+    /* A single server gets a second chance, because it may only have restarted. */
+    const bool is_unanswered =
+        has_others(session) ? session->hello != 0 || session->tries > 0 : session->hello != 0 && session->tries > 0;
 
     dfs_link_closed(&session->link);
-    /* Closed without an answer to HELLO: a single metadata server may not know HELLO_2. The next connection tries the other version. */
-    if (was_open && session->hello != 0 && !has_others(session)) {
-        if (session->hello_old) /* it has answered neither version */
-            server_failed(session, status, "connection closed without a response");
-        session->hello_closed += !session->hello_old;
-        session->hello_old = !session->hello_old;
-    } else if (was_open) {
-        session->hello_old = false; /* metadata may have been upgraded by the next time */
-    }
     if (!was_open)
         server_failed(session, status, event->net.words);
-    else if (has_others(session) && (session->hello != 0 || session->tries > 0))
+    else if (is_unanswered)
         server_failed(session, status, "connection closed without a response");
     session->wrong_hosts = wrong_hosts;
     disconnected(session, "closed");

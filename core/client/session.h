@@ -47,10 +47,7 @@ struct client_session {
     uint32_t unsent;           /* requests that are neither on the connection nor waiting for their time */
     struct client_timer timer; /* CONNECTING: timeout; WAITING: back-off; OPEN: idle */
     uint32_t hello;            /* request id of HELLO; 0: answered */
-    bool hello_old;            /* the next HELLO is of version 1: metadata closed the connection at HELLO_2 */
-    uint32_t hello_closed;     /* how often it did so since it last answered HELLO_2 */
-    uint16_t version;          /* of the protocol, as agreed with metadata */
-    uint16_t last_version;     /* the same, but kept during a reconnection; 0: none was agreed yet */
+    uint16_t version;          /* of the protocol, as last agreed with metadata; 0: none was */
     uint64_t serial;           /* of the token that this connection showed */
     uint32_t tries;            /* connections since the last answer */
     uint64_t refresh;          /* of the token, for which the next HELLO waits; 0: none */
@@ -75,7 +72,6 @@ struct client_request {
     struct client_command *command;
     uint32_t id;               /* on the present connection; 0: not sent on it */
     uint32_t weight;           /* of the session's window, while it is on the connection */
-    uint16_t least;            /* version that metadata must speak; 0: any, so it is sent before the answer to HELLO */
     struct client_timer timer; /* sent: silence of metadata; waiting: when to send it (again) */
     dfs_time_ns sent_at;
     bool waiting;

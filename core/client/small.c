@@ -2,19 +2,17 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
-#include "core/wire/object_version.h"
 #include "core/wire/value.h"
 
 struct request_kind {
     const char *verb;
     uint32_t reply;
-    uint16_t least; /* for client_request.least */
     bool is_once;
 };
 
 static const struct request_kind kinds[DFS_MSG_NUMBER_MAX + 1] = {
-#define X(number, NAME, name, versions, description, REPLY, admission, flags, verb) \
-    [number] = {verb, DFS_MSG_##REPLY, DFS_LEAST_##versions, (DFS_ONCE & (flags)) != 0},
+#define X(number, NAME, name, encodings, description, REPLY, admission, flags, verb) \
+    [number] = {verb, DFS_MSG_##REPLY, (DFS_ONCE & (flags)) != 0},
     DFS_REQUEST_MAP(X)
 #undef X
 };
@@ -105,7 +103,7 @@ static void small_send(struct client_request *request)
     const struct small *small = dfs_container_of(request, struct small, request);
 
     if (dfs_message_layout(small->number)->encoding != DFS_ENCODING_ONLY)
-        *(bool *)small->message = small->client->session.version >= DFS_SINCE_NEGOTIATION; /* is_extended */
+        *(bool *)small->message = true; /* is_extended */
     dfs_client_request_send(request, small->number, small->message);
 }
 
@@ -154,45 +152,6 @@ uint32_t dfs_client_request_of(uint32_t code)
     return number <= DFS_MSG_NUMBER_MAX && kinds[number].verb != NULL ? number : 0;
 }
 
-/* An older server would ignore them. */
-static bool has_object_fields(uint32_t number, const void *message)
-{
-    const struct dfs_m_make *make = message;
-    const struct dfs_m_unlink *unlink = message;
-
-    if (number == DFS_MSG_MAKE)
-        return make->is_object != 0 || make->required.count > 0;
-    if (number == DFS_MSG_UNLINK)
-        return unlink->is_object != 0 || unlink->discards != 0;
-    return number == DFS_MSG_LOOK && ((const struct dfs_m_look *)message)->is_object != 0;
-}
-
-/* Likewise. */
-static bool has_tree_fields(uint32_t number, const void *message)
-{
-    const struct dfs_m_make *make = message;
-    const struct dfs_m_make_special *special = message;
-
-    if (number == DFS_MSG_MAKE)
-        return make->exact_count > 0 || make->replaces != 0;
-    if (number == DFS_MSG_MAKE_SPECIAL)
-        return special->exact_count > 0 || special->replaces != 0;
-    if (number == DFS_MSG_LINK)
-        return ((const struct dfs_m_link *)message)->replaces != 0;
-    return number == DFS_MSG_SET_ATTRIBUTES && ((const struct dfs_m_set_attributes *)message)->exact_count > 0;
-}
-
-/* An older server would act on the current version instead. */
-static bool names_object_version(uint32_t number, const void *message)
-{
-    if (number == DFS_MSG_LOOK)
-        return dfs_object_has_id(((const struct dfs_m_look *)message)->object_version);
-    if (number == DFS_MSG_UNLINK)
-        return dfs_object_has_id(((const struct dfs_m_unlink *)message)->object_version);
-    return number == DFS_MSG_SET_PROPERTIES &&
-           dfs_object_has_id(((const struct dfs_m_set_properties *)message)->object_version);
-}
-
 void dfs_client_small_start(struct dfs_client *client, uint64_t id, uint32_t number, const void *message)
 {
     struct small *small = dfs_alloc_zero(sizeof *small);
@@ -204,11 +163,6 @@ void dfs_client_small_start(struct dfs_client *client, uint64_t id, uint32_t num
     small->number = number;
     small->message = dfs_message_copy(number, message);
     dfs_client_request_init(&small->request, &client->session, &small->base, small_send, small_answered);
-    small->request.least = has_object_fields(number, small->message) ? DFS_SINCE_OBJECTS : small->kind->least;
-    if (has_tree_fields(number, small->message))
-        small->request.least = DFS_SINCE_EXACT_COPIES;
-    if (names_object_version(number, small->message))
-        small->request.least = DFS_SINCE_VERSIONING;
     if (small->kind->is_once)
         draw_operation(small);
     if (dfs_message_is_valid(number, small->message, reason))

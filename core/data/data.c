@@ -63,6 +63,7 @@ static void data_on_frame(struct data_writes *writes, struct data_peer *peer, co
     X(LOCATE, locate, FROM_META, control.inventory) \
     X(PROBE, probe, FROM_META, control) \
     X(ECHO, echo, FROM_PROBED, control) \
+    X(WELCOME, welcome, FROM_OUT | FROM_PROBED, control) \
     X(SCRUB, scrub, FROM_META, condition) \
     X(DISCARD_PACKS, discard_packs, FROM_META, condition) \
     X(PACKING, packing, FROM_META, store.packs) \

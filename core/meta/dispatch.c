@@ -19,9 +19,7 @@
 #include "core/meta/server/parked.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/server/observer.h"
-#include "core/meta/sessions/features.h"
 #include "core/wire/cause.h"
-#include "core/wire/version.h"
 #include "core/meta/state/blockmap.h"
 
 #include <stdio.h>
@@ -59,7 +57,7 @@ META_HANDLER_MAP(X)
         return meta_on_##name(meta, request, body); \
     }
 #define TRANSFER(NAME, name, ...) X(name, INTENT)
-#define REQUEST(number, NAME, name, versions, description, REPLY, admission, ...) X(name, admission)
+#define REQUEST(number, NAME, name, encodings, description, REPLY, admission, ...) X(name, admission)
 META_TRANSFER_MAP(TRANSFER)
 DFS_REQUEST_MAP(REQUEST)
 #undef REQUEST
@@ -77,7 +75,7 @@ static const struct handler handlers[DFS_MSG_NUMBER_MAX + 1] = {
                         .decide = decide_##name, \
                         .reply = DFS_MSG_##REPLY, \
                         .body_bytes = sizeof(struct dfs_m_##name)},
-#define REQUEST(number, NAME, name, versions, description, REPLY, admission, flags, verb) X(NAME, name, REPLY, flags)
+#define REQUEST(number, NAME, name, encodings, description, REPLY, admission, flags, verb) X(NAME, name, REPLY, flags)
     META_HANDLER_MAP(MESSAGE) META_TRANSFER_MAP(X) DFS_REQUEST_MAP(REQUEST)
 #undef REQUEST
 #undef X
@@ -158,12 +156,12 @@ static enum dfs_outage outage_of_phase(const struct dfs_meta *meta)
 
 static void send_outage(struct meta_peer *peer, uint32_t request, enum dfs_outage outage, const char *words)
 {
-    const struct dfs_m_status answer = meta_outage_status(peer, outage, words);
+    const struct dfs_m_status answer = meta_outage_status(outage, words);
 
     dfs_link_send(&peer->link, request, DFS_MSG_STATUS, &answer);
 }
 
-/* The address in the text is for people. Clients of 0.3 match phrases of these texts (see core/client/cause.c). */
+/* The address in the text is for people. */
 enum dfs_outage meta_dispatch_outage(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
 {
     const struct meta_r_term *term = &meta->lead->term;
@@ -199,12 +197,8 @@ static void point_to_leader(struct dfs_meta *meta, struct meta_peer *peer, const
     char words[DFS_WORDS_BYTES_MAX];
     const enum dfs_outage outage = meta_dispatch_outage(meta, words);
 
-    if (in->number == DFS_MSG_HELLO || in->number == DFS_MSG_JOIN) {
-        peer->version = dfs_version_capped(in->number == DFS_MSG_HELLO ? dfs_version_of_hello(in->body)
-                                                                       : dfs_version_of_join(in->body),
-                                           meta->config.protocol_cap);
+    if (in->number == DFS_MSG_HELLO || in->number == DFS_MSG_JOIN)
         meta_discovery_send(meta, peer);
-    }
     meta->servers->is_called |= peer->kind == META_PEER_DATA;
     send_outage(peer, in->request, outage, words);
     meta_peer_close(meta, peer, DFS_OK, "standby");
@@ -233,6 +227,7 @@ static void handle(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reque
     const struct handler *handler = &handlers[number];
 
     dfs_arena_reset(&meta->scratch);
+    meta->answers->guessed_for = NULL;
     meta->parked->number = number;
     meta->parked->body = body;
     if (handler->call != NULL) {
@@ -312,9 +307,8 @@ static void on_message(struct dfs_meta *meta, struct meta_peer *peer, const stru
         meta_peer_close(meta, peer, DFS_BAD_REQUEST, "unexpected");
         return;
     }
-    if (in->number == DFS_MSG_HELLO)
-        peer->reads_status_2 =
-            dfs_version_capped(dfs_version_of_hello(in->body), meta->config.protocol_cap) >= DFS_SINCE_OUTAGES;
+    if (!meta_hello_agrees(meta, peer, in))
+        return;
     if (!meta_is_serving(meta) && !meta_lead_is_alone(meta->lead) && peer->kind != META_PEER_AUTH) {
         point_to_leader(meta, peer, in);
         return;
@@ -328,8 +322,6 @@ static void on_message(struct dfs_meta *meta, struct meta_peer *peer, const stru
         meta_reply_status(meta, peer, in->request, DFS_TOKEN_MISSING, NULL);
         return;
     }
-    if (!is_hello)
-        meta_features_note_client(meta, peer);
     handle(meta, peer, in->request, in->number, in->body);
 }
 
@@ -353,14 +345,6 @@ static void on_message_watched(struct dfs_meta *meta, struct meta_peer *peer, co
         DFS_GATE_STAY(&meta->env, &meta_peer_gate, peer_phase, event);
     if (node != NULL && node->state == state && reaches_member && in->number != DFS_MSG_HELLO)
         DFS_GATE_STAY(&meta->env, &meta_member_gate, state, event);
-}
-
-/* A server of version 1 cannot decode the messages that offer a range of versions. */
-static bool exceeds_cap(const struct dfs_meta *meta, const struct dfs_incoming *in)
-{
-    return meta->config.protocol_cap == DFS_PROTOCOL_LEAST &&
-           ((in->number == DFS_MSG_HELLO && ((const struct dfs_m_hello *)in->body)->is_extended) ||
-            (in->number == DFS_MSG_JOIN && ((const struct dfs_m_join *)in->body)->is_extended));
 }
 
 /* A standby answers too, and a probe does not count as a call to take over. */
@@ -388,7 +372,7 @@ static void on_recv(struct dfs_meta *meta, struct meta_peer *peer)
 
     if (status == DFS_UNAVAILABLE)
         return;
-    if (status != DFS_OK || exceeds_cap(meta, &in)) {
+    if (status != DFS_OK) {
         meta_peer_close(meta, peer, DFS_BAD_REQUEST, "frame_bad");
         return;
     }

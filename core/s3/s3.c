@@ -26,7 +26,6 @@ struct dfs_s3 *dfs_s3_new(const struct dfs_s3_config *config, const struct dfs_e
                limits->upload_min_bytes <= limits->upload_bytes);
     s3->env = *env;
     s3->config = *config;
-    s3->config.client.least_version = DFS_SINCE_OBJECTS;
     if (config->client.plan_blocks == 0)
         s3->config.client.plan_blocks = PLAN_BLOCKS;
     env->rng->random(env->ctx, DFS_RNG_KEY, &s3->seed, sizeof s3->seed);

@@ -25,7 +25,7 @@ void dfs_discovery_init(struct dfs_discovery *discovery, const struct dfs_env *e
 void dfs_discovery_on_map(struct dfs_discovery *discovery, const struct dfs_m_cluster_map *message);
 /* CLUSTER_MAP from any other metadata server. */
 void dfs_discovery_on_hint(struct dfs_discovery *discovery, const struct dfs_m_cluster_map *message);
-/* A leader of version 6 has admitted this machine. If it has sent no map, its map is empty. */
+/* A leader has admitted this machine. If it has sent no map, its map is empty. */
 void dfs_discovery_on_admitted(struct dfs_discovery *discovery);
 
 #endif

@@ -25,14 +25,9 @@ DFS_PART_MAP(X)
     DFS_LAYOUT_FIELDS(TYPE, struct dfs_m_##name_, DFS_FIELDS_M_##TYPE) \
     static const struct dfs_layout layout_##TYPE = \
         DFS_LAYOUT_WITH(#TYPE, TYPE, struct dfs_m_##name_, (type) >= DFS_MSG_OPEN_FIRST, encoding);
-#define ENCODING_V1 DFS_ENCODING_ONLY
-#define ENCODING_V5 DFS_ENCODING_ONLY
-#define ENCODING_V6 DFS_ENCODING_ONLY
-#define ENCODING_V7 DFS_ENCODING_ONLY
-#define ENCODING_V8 DFS_ENCODING_ONLY
-#define ENCODING_V9 DFS_ENCODING_ONLY
+#define ENCODING_ONE DFS_ENCODING_ONLY
 #define ENCODING_BOTH DFS_ENCODING_FIRST
-#define X(number, NAME, name, versions, ...) LAYOUT(number, NAME, name, ENCODING_##versions)
+#define X(number, NAME, name, encodings, ...) LAYOUT(number, NAME, name, ENCODING_##encodings)
 DFS_MESSAGE_MAP(X)
 #undef X
 #define X(type, TYPE, NAME, name, ...) LAYOUT(type, TYPE, name, DFS_ENCODING_EXTENDED)
@@ -44,8 +39,8 @@ static const struct {
     const char *description;
     uint32_t number;
 } types[DFS_TYPE_END] = {
-#define MESSAGE(number, NAME, name, versions, description) [number] = {&layout_##NAME, description, number},
-#define REQUEST(number, NAME, name, versions, description, ...) MESSAGE(number, NAME, name, versions, description)
+#define MESSAGE(number, NAME, name, encodings, description) [number] = {&layout_##NAME, description, number},
+#define REQUEST(number, NAME, name, encodings, description, ...) MESSAGE(number, NAME, name, encodings, description)
 #define EXTENDED(type, TYPE, NAME, name, old_fields, description) \
     [type] = {&layout_##TYPE, description, DFS_MSG_##NAME},
     DFS_MESSAGES(MESSAGE, MESSAGE, REQUEST, EXTENDED)};

@@ -52,17 +52,12 @@ bool dfs_text_is_utf8(struct dfs_text text);
 DFS_PART_MAP(X)
 #undef X
 
-#define DFS_S_V1(NAME, name) \
+#define DFS_S_ONE(NAME, name) \
     struct dfs_m_##name { \
         DFS_EXPAND(DFS_FIELDS_M_##NAME, 0, DFS_S_ALL) \
     };
-#define DFS_S_V5 DFS_S_V1
-#define DFS_S_V6 DFS_S_V1
-#define DFS_S_V7 DFS_S_V1
-#define DFS_S_V8 DFS_S_V1
-#define DFS_S_V9 DFS_S_V1
 #define DFS_S_BOTH(NAME, name) /* its EXTENDED row declares the struct */
-#define X(number, NAME, name, versions, ...) DFS_S_##versions(NAME, name)
+#define X(number, NAME, name, encodings, ...) DFS_S_##encodings(NAME, name)
 DFS_MESSAGE_MAP(X)
 #undef X
 
@@ -137,7 +132,7 @@ struct dfs_layout {
     size_t count;
     size_t bytes; /* of the struct */
     size_t fixed; /* on the wire, without the characters of texts and the items of lists */
-    bool open;    /* can grow: see the versions in core/wire/schema.h */
+    bool open;    /* can grow: see core/wire/schema.h */
     enum dfs_encoding encoding;
 };
 

@@ -4,7 +4,7 @@
 
 /* These numbers never change. A client treats one that it does not know as NOT_SERVING. */
 enum dfs_outage {
-    DFS_OUTAGE_UNTOLD = 0,      /* a plain STATUS, as from release 0.3 or earlier */
+    DFS_OUTAGE_UNTOLD = 0,      /* a plain STATUS */
     DFS_OUTAGE_NOT_SERVING = 1, /* it is starting or stopping, or there is no leader yet */
     DFS_OUTAGE_OTHER_LEADER = 2,
     DFS_OUTAGE_NO_JOURNAL = 3, /* etcd does not respond */

@@ -1,6 +1,55 @@
 #include "core/wire/previous.h"
 
+#include "core/wire/acl.h"
+
+#define CONTROL_PROTOCOL 6
+/* Programs of 0.6 compare this text. */
+#define KNOWS_HELLO_2 "metadata knows HELLO_2"
+
 bool dfs_peer_is_previous(uint16_t version)
 {
     return version == DFS_PROTOCOL_PREVIOUS;
+}
+
+uint16_t dfs_previous_version_at_data(const struct dfs_m_hello *hello, uint16_t cap)
+{
+    /* An even earlier program gets no further, because the metadata server gives it no grant. */
+    return hello->is_extended ? dfs_version_choose(hello->least, hello->most, cap) : DFS_PROTOCOL_PREVIOUS;
+}
+
+void dfs_previous_welcome_at_data(struct dfs_link *link, uint32_t request, uint16_t version)
+{
+    if (dfs_peer_is_previous(version))
+        dfs_link_send_status(link, request, DFS_OK, NULL);
+    else
+        dfs_link_send(link, request, DFS_MSG_WELCOME, &(struct dfs_m_welcome){.version = version});
+}
+
+uint16_t dfs_previous_version_at_meta(const struct dfs_link *link, const struct dfs_m_hello *hello, uint16_t cap)
+{
+    const bool is_control_host = link->peer.kind == DFS_PEER_NODE && link->peer.role == DFS_ROLE_META;
+
+    if (is_control_host && hello->least == CONTROL_PROTOCOL && hello->most == CONTROL_PROTOCOL)
+        return DFS_PROTOCOL_PREVIOUS;
+    return dfs_version_choose(hello->least, hello->most, cap);
+}
+
+bool dfs_previous_redirect_at_meta(struct dfs_link *link, uint32_t request, const struct dfs_m_hello *hello)
+{
+    if (!hello->is_extended)
+        dfs_link_send_status(link, request, DFS_OK, KNOWS_HELLO_2);
+    return !hello->is_extended;
+}
+
+uint32_t dfs_previous_mode(enum dfs_mount_acls acls, struct dfs_text xattrs, uint32_t mode)
+{
+    struct dfs_xattrs_text filled;
+    struct dfs_xattr acl;
+
+    if (acls != DFS_ACLS_UNKNOWN && acls != DFS_ACLS_IGNORED)
+        return mode;
+    dfs_xattrs_select(xattrs, DFS_XATTRS_ACL, mode, &filled);
+    if (!dfs_xattrs_find(dfs_xattrs_view(&filled), DFS_XATTR_ACCESS_ACL, &acl))
+        return mode;
+    return dfs_acl_mode_without(&acl, mode);
 }

@@ -51,7 +51,7 @@ void dfs_probe_aim(struct dfs_probe *probe, const struct dfs_probe_target *targe
     const struct dfs_probe_target *next = target != NULL ? target : &none;
 
     if (next->role == probe->target.role && dfs_addr_equal(&next->addr, &probe->target.addr) &&
-        dfs_id_equal(&next->node, &probe->target.node) && next->echoes == probe->target.echoes)
+        dfs_id_equal(&next->node, &probe->target.node))
         return;
     dfs_link_close(&probe->link);
     *probe = (struct dfs_probe){.target = *next, .due = now + FIRST_NS};
@@ -94,17 +94,15 @@ static void send_large(struct dfs_probe *probe)
     dfs_echo_send(&probe->link);
 }
 
-static void on_open(struct dfs_probe *probe, dfs_time_ns now)
+static void on_open(struct dfs_probe *probe)
 {
-    if (!probe->target.echoes)
-        finish(probe, DFS_OK, now);
-    else if (probe->target.role == DFS_ROLE_AUTH && !probe->has_echoed)
+    if (probe->target.role == DFS_ROLE_AUTH && !probe->has_echoed)
         dfs_link_send(&probe->link, 0, DFS_MSG_KEYS_GET, &(struct dfs_m_keys_get){.reserved = DFS_WANTS_ECHO});
     else
         send_large(probe);
 }
 
-/* Any reply proves the path: an older auth server sends its keys. */
+/* Any reply proves the path. */
 static void on_recv(struct dfs_probe *probe, dfs_time_ns now)
 {
     struct dfs_incoming in;
@@ -127,7 +125,7 @@ bool dfs_probe_on_event(struct dfs_probe *probe, const struct dfs_event *event, 
         return false;
     if (event->kind == DFS_EV_OPEN) {
         dfs_link_opened(&probe->link, event->net.peer);
-        on_open(probe, now);
+        on_open(probe);
     } else if (event->kind == DFS_EV_RECV) {
         on_recv(probe, now);
     } else {

@@ -41,7 +41,6 @@ struct dfs_probe_target {
     struct dfs_addr addr;
     enum dfs_role role; /* NONE: there is no target */
     struct dfs_id node; /* zero: any server of the role */
-    bool echoes;        /* false: only connect. An auth server is first asked whether it understands ECHO */
 };
 
 /* All zeros has no target. It is the `user` of its connection, so it must not move. */

@@ -1,25 +1,28 @@
 #include "core/wire/version.h"
 
-static uint16_t choose(uint16_t least, uint16_t most)
-{
-    const uint16_t newest = most < DFS_PROTOCOL_MOST ? most : DFS_PROTOCOL_MOST;
+#include "core/base/minmax.h"
 
-    if (newest >= DFS_PROTOCOL_5 && newest >= least)
-        return newest;
-    return least == DFS_PROTOCOL_1 ? DFS_PROTOCOL_1 : 0;
+uint16_t dfs_version_newest(uint16_t cap)
+{
+    return cap != 0 ? cap : DFS_PROTOCOL_MOST;
 }
 
-static uint16_t choose_first(uint16_t version)
+struct dfs_m_hello dfs_version_hello(struct dfs_text token, uint16_t cap)
 {
-    return version == DFS_PROTOCOL_1 ? DFS_PROTOCOL_1 : 0;
+    return (struct dfs_m_hello){
+        .is_extended = true, .least = DFS_PROTOCOL_PREVIOUS, .most = dfs_version_newest(cap), .token = token};
 }
 
-uint16_t dfs_version_of_hello(const struct dfs_m_hello *hello)
+uint16_t dfs_version_choose(uint16_t least, uint16_t most, uint16_t cap)
 {
-    return hello->is_extended ? choose(hello->least, hello->most) : choose_first(hello->version);
+    const uint16_t newest = (uint16_t)dfs_min(most, dfs_version_newest(cap));
+
+    return newest >= least && newest >= DFS_PROTOCOL_PREVIOUS ? newest : 0;
 }
 
-uint16_t dfs_version_of_join(const struct dfs_m_join *join)
+const char *dfs_version_remedy(uint16_t most)
 {
-    return join->is_extended ? choose(join->least, join->most) : choose_first(join->version);
+    if (most < DFS_PROTOCOL_PREVIOUS)
+        return "this program is too old for the cluster, which serves release 0.6 and later; upgrade dfs on this host";
+    return "this program is too new for the cluster; upgrade the servers first, one release at a time";
 }

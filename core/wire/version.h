@@ -4,18 +4,21 @@
 
 #include "core/wire/message.h"
 
-/* The text of the OK with which the metadata server answers HELLO. A client that knows HELLO_2 then reconnects with that,
- * and a data server sends JOIN_2. Released programs compare this text, so it must never change. */
-#define DFS_WORDS_KNOWS_HELLO_2 "metadata knows HELLO_2"
+/* A release speaks its own protocol and that of its predecessor (previous.h). */
+#define DFS_PROTOCOL_PREVIOUS 9
+#define DFS_PROTOCOL_MOST 10
 
-/* The newest released version that the sender supports too; 0: there is none. */
-uint16_t dfs_version_of_hello(const struct dfs_m_hello *hello);
-uint16_t dfs_version_of_join(const struct dfs_m_join *join);
+/* The newest version that a machine offers. `cap` is its `protocol_cap`, with which the simulator stands for the
+ * previous release; 0: none. */
+uint16_t dfs_version_newest(uint16_t cap);
 
-/* Limits a version to the `protocol_cap` of a configuration. */
-static inline uint16_t dfs_version_capped(uint16_t version, uint16_t cap)
-{
-    return cap != 0 && cap < version ? cap : version;
-}
+/* The HELLO_2 that opens a connection. It refers to the token. */
+struct dfs_m_hello dfs_version_hello(struct dfs_text token, uint16_t cap);
+
+/* The newest version of the offered range that this machine speaks too; 0: there is none. */
+uint16_t dfs_version_choose(uint16_t least, uint16_t most, uint16_t cap);
+
+/* For a peer with which there is none: what has to be upgraded. `most` is the newest version that it has offered. */
+const char *dfs_version_remedy(uint16_t most);
 
 #endif

@@ -3,6 +3,7 @@
 #include "apps/common/control/moves.h"
 #include "core/base/minmax.h"
 #include "core/wire/link.h"
+#include "core/wire/version.h"
 #include "net_real/endpoint.h"
 
 #include <stdio.h>
@@ -28,7 +29,6 @@ struct loss {
 
 struct call {
     const struct control_route *route;
-    uint16_t protocol; /* 0: the oldest that knows control hosts */
     uint32_t number;
     const void *body;
     json_t **ret_json;               /* for CONTROL */
@@ -73,9 +73,7 @@ static void fail(struct call *call, enum dfs_status status, const char *reason)
 static void start(struct call *call, dfs_time_ns now)
 {
     const bool is_agent = call->number == DFS_MSG_CONTROL;
-    const uint16_t protocol = call->protocol != 0 ? call->protocol : DFS_SINCE_DISCOVERY;
-    const struct dfs_m_hello hello = {
-        .is_extended = true, .least = protocol, .most = protocol, .token = dfs_text_of("")};
+    const struct dfs_m_hello hello = dfs_version_hello(dfs_text_of(""), 0);
     struct dfs_id operation;
     struct dfs_m_set_hosts change;
     const void *body = call->body;
@@ -390,6 +388,5 @@ enum dfs_status control_fetch_recipient(const struct control_local *local, struc
 void control_report_service(const struct control_local *local, struct dfs_addr to,
                             const struct dfs_m_report_service *report)
 {
-    (void)call_address(local, to,
-                       (struct call){.protocol = DFS_SINCE_FORMAT_8, .number = DFS_MSG_REPORT_SERVICE, .body = report});
+    (void)call_address(local, to, (struct call){.number = DFS_MSG_REPORT_SERVICE, .body = report});
 }

@@ -18,7 +18,7 @@ static const char critical_checks[] =
 /* Nothing has failed yet, so these are listed last. */
 static const char advisory_checks[] =
     "CLUSTER_NEARLY_FULL|SERVER_NEARLY_FULL|METADATA_DISK_NEARLY_FULL|ETCD_NEARLY_FULL|"
-    "QUOTA_NEARLY_FULL|ETCD_NOT_COMPACTED|SETTINGS_DIFFER|OLD_CLIENT|LOW_REPLICATION|NO_BACKUP|OLD_BACKUP|"
+    "QUOTA_NEARLY_FULL|ETCD_NOT_COMPACTED|SETTINGS_DIFFER|LOW_REPLICATION|NO_BACKUP|OLD_BACKUP|"
     "BACKUP_HOST_GONE";
 
 json_t *dfs_json_id(const struct dfs_id *id)
@@ -214,8 +214,6 @@ json_t *dfs_health_json(const struct dfs_m_health_done *done)
         dfs_json_number(done->repair_running), "bytes_per_s", dfs_json_number(done->repair_bytes_per_s),
         "scrub_oldest_ms", dfs_json_number(done->scrub_oldest_ms), "epoch", dfs_json_number(done->epoch));
     (void)json_object_set_new(health, "versions", dfs_versions_json(done));
-    if (!done->is_extended)
-        return health;
     add_notes(health, done);
     (void)json_object_set_new(health, "trash", dfs_trash_json(done));
     (void)json_object_set_new(health, "services_total", dfs_json_number(done->services));

@@ -21,20 +21,8 @@ uint32_t dfs_release_at(const struct dfs_w_number *releases, uint32_t count, uin
     return index < count ? releases[index].value : DFS_RELEASE_UNKNOWN;
 }
 
-/* An unnumbered release shows in what its reply lacks: 0.2 introduced HEALTH_2, and 0.3 the list of auth servers. */
-static uint32_t release_of_leader(const struct dfs_m_health_done *done)
-{
-    if (done->release != DFS_RELEASE_UNKNOWN)
-        return done->release;
-    if (!done->is_extended)
-        return DFS_RELEASE_0_1;
-    return done->auth_count == 0 ? DFS_RELEASE_0_2 : DFS_RELEASE_0_3;
-}
-
 uint32_t dfs_release_of_metadata(const struct dfs_m_health_done *done, uint32_t index)
 {
-    if (done->metadata_releases_count == 0 && done->metadata[index].leads != 0)
-        return release_of_leader(done);
     return dfs_release_at(done->metadata_releases, done->metadata_releases_count, index);
 }
 
@@ -59,7 +47,7 @@ static json_t *count_metadata(struct summary *summary, const struct dfs_m_health
     json_t *counts = json_object();
 
     if (done->metadata_count == 0)
-        count(summary, counts, release_of_leader(done), 1);
+        count(summary, counts, done->release, 1);
     for (uint32_t i = 0; i < done->metadata_count; i++)
         count(summary, counts, dfs_release_of_metadata(done, i), 1);
     return counts;
@@ -69,8 +57,6 @@ static json_t *count_auth(struct summary *summary, const struct dfs_m_health_don
 {
     json_t *counts = json_object();
 
-    if (done->auth_count == 0) /* an older leader does not list them, but there is at least one */
-        count(summary, counts, DFS_RELEASE_UNKNOWN, 1);
     for (uint32_t i = 0; i < done->auth_count; i++)
         count(summary, counts, dfs_release_at(done->auth_releases, done->auth_releases_count, i), 1);
     return counts;
@@ -82,9 +68,6 @@ static json_t *count_data(struct summary *summary, const struct dfs_m_health_don
 
     for (uint32_t i = 0; i < done->data_releases_count; i++)
         count(summary, counts, done->data_releases[i].release, done->data_releases[i].servers);
-    for (uint32_t state = 0; done->data_releases_count == 0 && state < done->nodes_count; state++)
-        if (state != DFS_NODE_EVICTED)
-            count(summary, counts, DFS_RELEASE_UNKNOWN, done->nodes[state].value);
     return counts;
 }
 

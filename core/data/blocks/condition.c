@@ -69,13 +69,11 @@ void data_condition_step(struct data_condition *condition)
         condition->readers_until = 0;
     if (condition->scrub->hurries) /* it finds the errors itself */
         condition->doubts->has_news = false;
-    if (!data_control_serves(control) || control->version < DFS_SINCE_PROBES)
+    if (!data_control_serves(control))
         return;
-    if (control->version >= DFS_SINCE_PACK_DAMAGE)
-        tell_damage(condition);
+    tell_damage(condition);
     const bool is_unreadable = store->marker.found && store->watch.errors >= UNREADABLE_CHECKS;
-    const uint64_t eventual_bytes =
-        control->version >= DFS_SINCE_DEAD_BYTES ? data_eventual_step(&condition->eventual, store) : 0;
+    const uint64_t eventual_bytes = data_eventual_step(&condition->eventual, store);
     const struct dfs_m_condition now = {.inodes = (uint8_t)store->room.inodes,
                                         .sync_ms = data_speed_ms(&condition->speed),
                                         .has_read_errors = data_doubts_are_many(condition->doubts) || is_unreadable,

@@ -279,7 +279,7 @@ void data_on_remove_block(struct data_removals *removals, struct data_peer *peer
         return;
     }
     removal = removal_new(removals, in->request, order->blocks_count);
-    removal->heartbeat = order->is_extended ? order->heartbeat : UINT64_MAX;
+    removal->heartbeat = order->heartbeat;
     for (uint32_t i = 0; i < order->blocks_count; i++) {
         removal->results[i].block = order->blocks[i].block;
         removal->reasons[i] = order->blocks[i].reason;

@@ -40,7 +40,7 @@ static const struct dfs_path paths[] = {
     {DATA_NODE_WAITING, "timeout", TO(JOINING) | TO(RESUMING)},
     {DATA_NODE_WAITING, "disk", TO(WAITING)},
     {DATA_NODE_WAITING, "command", TO(LEFT)},
-    {DATA_NODE_JOINING, "joined", TO(REPORTING) | TO(WAITING)},
+    {DATA_NODE_JOINING, "joined", TO(REPORTING)},
     {DATA_NODE_JOINING, "status", TO(JOINING) | TO(WAITING) | TO(STOPPED)},
     {DATA_NODE_JOINING, "closed timeout disk", TO(WAITING)},
     {DATA_NODE_JOINING, "command", TO(LEFT) | TO(WAITING)},
@@ -115,18 +115,13 @@ static bool may_accept(const struct data_control *control)
     return control->server->config.accept_older_journal && !control->accepted;
 }
 
-static void send_join(struct data_control *control, bool is_meta_old)
+static void send_join(struct data_control *control)
 {
-    const uint16_t most = dfs_version_capped(DFS_PROTOCOL_MOST, control->server->config.protocol_cap);
-    /* An older leader would delete shards as orphans. */
-    const bool has_shards = control->store->index.shards_count > 0 && most >= DFS_SINCE_SHARDS;
-    const bool is_old = !has_shards && (is_meta_old || most == DFS_PROTOCOL_LEAST);
     const bool has_quota = control->store->room.capacity_bytes == control->server->config.capacity_bytes;
     const struct dfs_m_join message = {
-        .is_extended = !is_old,
-        .version = DFS_PROTOCOL_LEAST,
-        .least = has_shards ? DFS_SINCE_SHARDS : DFS_PROTOCOL_LEAST,
-        .most = most,
+        .is_extended = true,
+        .least = DFS_PROTOCOL_PREVIOUS,
+        .most = dfs_version_newest(control->server->config.protocol_cap),
         .cluster = control->server->config.cluster,
         .node = control->server->config.node,
         .boot = control->boot,
@@ -134,8 +129,7 @@ static void send_join(struct data_control *control, bool is_meta_old)
         .zone = dfs_text_of(control->server->config.zone),
         .capacity_bytes = control->store->room.capacity_bytes,
         .free_bytes = data_room_offered(&control->store->probe),
-        /* Version 1 has no field `accept`, and compares positions only. */
-        .journal_seen = is_old && may_accept(control) ? 0 : control->store->seen.newest.position,
+        .journal_seen = control->store->seen.newest.position,
         .mark_seen = control->store->seen.newest.mark,
         .store_lost = control->store->marker.away,
         .accept = may_accept(control),
@@ -152,17 +146,6 @@ static void send_join(struct data_control *control, bool is_meta_old)
     control->join_sent = control->server->now;
     control->request = dfs_link_request(&control->peer->link);
     dfs_link_send(&control->peer->link, control->request, DFS_MSG_JOIN, &message);
-}
-
-/* A metadata server that restarts closes the connection at JOIN_2, as one of version 1 does. Its answer to HELLO tells
- * them apart, and JOIN follows on the same connection, so the version is that of the process that answered. */
-static void ask_version(struct data_control *control)
-{
-    const struct dfs_m_hello hello = {.version = DFS_PROTOCOL_LEAST, .token = dfs_text_of("")};
-
-    control->request = 0;
-    control->hello_request = dfs_link_request(&control->peer->link);
-    dfs_link_send(&control->peer->link, control->hello_request, DFS_MSG_HELLO, &hello);
 }
 
 static void send_resume(struct data_control *control)
@@ -196,16 +179,12 @@ static void connect_now(struct data_control *control, const char *why)
     control->peer->ended = on_ended;
     control->connection++;
     control->discovery.has_heard = false;
-    control->hello_request = 0;
     if (resumes(control)) {
         control_enter(control, DATA_NODE_RESUMING, why);
         send_resume(control);
     } else {
         control_enter(control, DATA_NODE_JOINING, why);
-        if (control->may_be_old)
-            ask_version(control);
-        else
-            send_join(control, false);
+        send_join(control);
     }
 }
 
@@ -345,18 +324,12 @@ void data_control_begin(struct data_control *control)
 static void on_ended(void *owner, struct data_peer *peer)
 {
     struct data_control *control = owner;
-    const struct data_seen *seen = &control->store->seen;
 
     if (peer != control->peer)
         return; /* dropped by data_control_again */
     control->peer = NULL;
     if (control->phase == DATA_NODE_STOPPED || control->phase == DATA_NODE_LEFT)
         return;
-    /* Closed without an answer: perhaps metadata does not know JOIN_2. Not if it has ever sent a mark: version 1 cannot
-     * read such a journal, and the old JOIN would let any copy of it win that has reached higher numbers. */
-    control->may_be_old = control->phase == DATA_NODE_JOINING && !control->may_be_old && peer->was_open &&
-                          seen->newest.mark == 0 && seen->mark == 0 &&
-                          !dfs_finder_has_others(&control->finder); /* where there are several, all know it */
     if (control->phase == DATA_NODE_JOINING || control->phase == DATA_NODE_RESUMING)
         cannot_join(control, peer->lost_status == DFS_OK ? DFS_UNREACHABLE : peer->lost_status,
                     peer->was_open ? "connection closed without a response" : peer->lost_words);
@@ -562,18 +535,6 @@ static void refused(struct data_control *control, enum dfs_status status, const 
     data_control_again(control, control->phase == DATA_NODE_JOINING && control->resume, why);
 }
 
-static void version_answered(struct data_control *control, enum dfs_status status, const char *words)
-{
-    control->hello_request = 0;
-    if (status != DFS_OK) {
-        control->may_be_old = false;
-        refused(control, status, words, "status");
-        return;
-    }
-    control_alive(control);
-    send_join(control, strcmp(words, DFS_WORDS_KNOWS_HELLO_2) != 0);
-}
-
 void data_on_status(struct data_control *control, struct data_peer *peer, const struct dfs_incoming *in)
 {
     const struct dfs_m_status *message = in->body;
@@ -596,9 +557,7 @@ void data_on_status(struct data_control *control, struct data_peer *peer, const 
     switch (control->phase) {
     case DATA_NODE_JOINING:
     case DATA_NODE_RESUMING:
-        if (in->request != 0 && in->request == control->hello_request)
-            version_answered(control, status, words);
-        else if (in->request == control->request || in->request == 0)
+        if (in->request == control->request || in->request == 0)
             refused(control, status, words, "status");
         return;
     case DATA_NODE_REPORTING:
@@ -621,11 +580,20 @@ void data_on_status(struct data_control *control, struct data_peer *peer, const 
     dfs_unreachable("unexpected data server state");
 }
 
+void data_on_welcome(struct data_control *control, struct data_peer *peer, const struct dfs_incoming *in)
+{
+    (void)control, (void)in;
+    if (peer->kind != DATA_PEER_PROBE)
+        return;
+    peer->hello = DFS_OK;
+    data_peer_close(peer, DFS_OK);
+}
+
 static bool is_expected(struct data_control *control, struct data_peer *peer, uint32_t request,
                         const struct dfs_m_joined *joined)
 {
-    if (control->phase == DATA_NODE_JOINING && control->hello_request == 0 && request == control->request &&
-        joined->incarnation != 0 && joined->grant_keys_count > 0 && joined->interval_ns <= DFS_NEVER / 64)
+    if (control->phase == DATA_NODE_JOINING && request == control->request && joined->incarnation != 0 &&
+        joined->grant_keys_count > 0 && joined->interval_ns <= DFS_NEVER / 64)
         return true;
     control->server->counters.peers_bad++;
     data_peer_close(peer, DFS_BAD_REQUEST);
@@ -648,12 +616,10 @@ static void join_done(struct data_control *control, const struct dfs_m_joined *j
     control->accepted = true;
     control->resume = false;
     control->joined_at = *dfs_finder_addr(&control->finder);
-    if (joined->version >= DFS_SINCE_DISCOVERY)
-        dfs_discovery_on_admitted(&control->discovery);
+    dfs_discovery_on_admitted(&control->discovery);
     dfs_finder_found(&control->finder);
     control->server->incarnation = joined->incarnation;
     control->epoch = joined->epoch;
-    control->version = joined->version;
     control->is_early = joined->is_early != 0;
     control->lease.interval_ns = joined->interval_ns < 64 ? 64 : joined->interval_ns;
     control->server->stall.tolerance_ns = control->lease.interval_ns / 10 < DFS_STALL_TOLERANCE_NS
@@ -677,16 +643,9 @@ void data_on_joined(struct data_control *control, struct data_peer *peer, const 
 
     if (!is_expected(control, peer, in->request, joined))
         return;
-    if (joined->is_extended) { /* the metadata server has compared what this server has seen with its journal */
-        control->may_be_old = false;
-        control->store->seen.mark = joined->mark;
-        data_seen_told(&control->store->seen, joined->journal);
-    } else if (joined->journal < control->store->seen.newest.position && !may_accept(control)) {
-        refused(control, DFS_OLDER_JOURNAL, dfs_status_words(DFS_OLDER_JOURNAL), "joined");
-        return;
-    } else { /* version 1 has no marks */
-        data_seen_follow(&control->store->seen, joined->journal);
-    }
+    /* The metadata server has compared what this server has seen with its journal. */
+    control->store->seen.mark = joined->mark;
+    data_seen_told(&control->store->seen, joined->journal);
     data_token_clock_set(&control->keys, joined->wall_ms, joined->auth_away_ms);
     join_done(control, joined);
 }

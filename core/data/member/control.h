@@ -55,9 +55,6 @@ struct data_control {
     dfs_time_ns told_at;            /* when the last such message left */
 
     struct dfs_id boot;         /* drawn by this process */
-    bool may_be_old;            /* metadata closed the connection at JOIN_2, so the next one begins with HELLO */
-    uint32_t hello_request;     /* of that HELLO; 0: none waits for its answer */
-    uint16_t version;           /* of the protocol, as in JOINED */
     bool is_early;              /* as in JOINED */
     bool accepted;              /* --accept-older-journal has been used up */
     uint64_t epoch;             /* of the metadata server that was joined */
@@ -109,6 +106,7 @@ static inline bool data_control_serves(const struct data_control *control)
 }
 
 void data_on_status(struct data_control *control, struct data_peer *peer, const struct dfs_incoming *in);
+void data_on_welcome(struct data_control *control, struct data_peer *peer, const struct dfs_incoming *in);
 void data_on_cluster_map(struct data_control *control, struct data_peer *peer, const struct dfs_incoming *in);
 void data_on_joined(struct data_control *control, struct data_peer *peer, const struct dfs_incoming *in);
 void data_on_resumed(struct data_control *control, struct data_peer *peer, const struct dfs_incoming *in);

@@ -3,7 +3,7 @@
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "core/env/trouble.h"
-#include "core/wire/version.h"
+#include "core/wire/previous.h"
 
 /* Metadata hears of new keys at about the same time as the client. */
 #define KEYS_WAIT_NS (2 * DFS_SECONDS)
@@ -26,8 +26,8 @@ static void answer(struct data_peer *peer, uint32_t request, enum dfs_status sta
     } else {
         data_timeout_set(server, &peer->timer, server->config.request_timeout_ns);
     }
-    if (status == DFS_OK && peer->version >= DFS_SINCE_NEGOTIATION)
-        dfs_link_send(&peer->link, request, DFS_MSG_WELCOME, &(struct dfs_m_welcome){.version = peer->version});
+    if (status == DFS_OK)
+        dfs_previous_welcome_at_data(&peer->link, request, peer->version);
     else
         dfs_link_send_status(&peer->link, request, status, NULL);
 }
@@ -137,12 +137,10 @@ static void on_hello(struct data_hello *hello, struct data_peer *peer, uint32_t 
 void data_on_hello(struct data_hello *hello, struct data_peer *peer, const struct dfs_incoming *in)
 {
     const struct dfs_m_hello *message = in->body;
-    const uint16_t version = dfs_version_of_hello(message);
+    const uint16_t version = dfs_previous_version_at_data(message, hello->peers->server->config.protocol_cap);
 
     if (version == 0) {
-        dfs_link_send_status(
-            &peer->link, in->request, DFS_BAD_REQUEST,
-            "this data server and its client have no protocol version in common; upgrade the older one");
+        dfs_link_send_status(&peer->link, in->request, DFS_BAD_REQUEST, dfs_version_remedy(message->most));
         data_peer_close(peer, DFS_BAD_REQUEST);
         return;
     }

@@ -2,6 +2,7 @@
 
 #include "core/base/mem.h"
 #include "core/wire/probe.h"
+#include "core/wire/version.h"
 
 #include <string.h>
 
@@ -10,7 +11,6 @@
 struct reach {
     struct data_control *control;
     struct data_peer *metadata; /* NULL: the target is a data server */
-    bool echoes;
     struct dfs_m_probed result;
 };
 
@@ -30,11 +30,8 @@ static void on_opened(void *owner)
     if (reach->metadata == NULL)
         return;
     /* A server that closes the connection now is stopping, or has too many. */
-    reach->result.status = reach->echoes ? DFS_UNAVAILABLE : DFS_OK;
-    if (reach->echoes)
-        dfs_echo_send(&reach->metadata->link);
-    else
-        data_peer_close(reach->metadata, DFS_OK);
+    reach->result.status = DFS_UNAVAILABLE;
+    dfs_echo_send(&reach->metadata->link);
 }
 
 static void on_echo_late(struct data_peer *peer)
@@ -83,8 +80,7 @@ void data_on_probe(struct data_control *control, struct data_peer *peer, const s
                                                      &order->node, &order->addr);
 
     result.status = DFS_TIMEOUT;
-    *reach = (struct reach){
-        .control = control, .metadata = order->is_standby ? target : NULL, .echoes = order->echoes, .result = result};
+    *reach = (struct reach){.control = control, .metadata = order->is_standby ? target : NULL, .result = result};
     target->owner = reach;
     target->opened = on_opened;
     target->ended = on_ended;
@@ -95,6 +91,8 @@ void data_on_probe(struct data_control *control, struct data_peer *peer, const s
         return;
     }
     memset(padding, '.', sizeof padding);
-    dfs_link_send(&target->link, dfs_link_request(&target->link), DFS_MSG_HELLO,
-                  &(struct dfs_m_hello){.version = DFS_PROTOCOL_LEAST, .token = {padding, sizeof padding}});
+    const struct dfs_m_hello hello =
+        dfs_version_hello((struct dfs_text){padding, sizeof padding}, control->server->config.protocol_cap);
+
+    dfs_link_send(&target->link, dfs_link_request(&target->link), DFS_MSG_HELLO, &hello);
 }

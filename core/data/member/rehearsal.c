@@ -18,8 +18,7 @@ void data_rehearsal_step(struct data_rehearsal *rehearsal, struct data_control *
     const struct dfs_obstacle *obstacle =
         control->store->watch.bad_markers >= DATA_MARKER_LOOKS ? &bad_marker : &rehearsal->of_daemon;
 
-    if ((obstacle->kind == DFS_OBSTACLE_NONE && rehearsal->sent_on == 0) || !data_control_serves(control) ||
-        control->version < DFS_SINCE_REHEARSALS)
+    if ((obstacle->kind == DFS_OBSTACLE_NONE && rehearsal->sent_on == 0) || !data_control_serves(control))
         return;
     if (rehearsal->sent_on == control->connection && obstacle->kind == rehearsal->sent.kind &&
         strcmp(obstacle->words, rehearsal->sent.words) == 0)

@@ -2,6 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/wire/version.h"
 
 /* An accepted connection without requests is closed after this: longer than clients keep idle ones in their pools. */
 #define IN_IDLE_NS (300 * DFS_SECONDS)
@@ -150,7 +151,7 @@ static void close_idle_out(struct data_peers *peers)
 struct data_peer *data_peer_out(struct data_peers *peers, const struct dfs_id *node, const struct dfs_addr *addr,
                                 bool *ret_pooled)
 {
-    const struct dfs_m_hello hello = {.version = DFS_PROTOCOL_LEAST, .token = dfs_text_of("")};
+    const struct dfs_m_hello hello = dfs_version_hello(dfs_text_of(""), peers->server->config.protocol_cap);
     const struct data_peer_key to = {.node = *node, .addr = *addr};
     struct data_server *server = peers->server;
     struct data_peer *peer = dfs_map_find(&peers->out, &to);

@@ -232,7 +232,7 @@ static void accuse(struct holder *holder)
     const struct dfs_m_shard_bad message = {.block = data_w_block(&shard), .node = *node_of(holder)};
 
     server_of(holder->decoder)->counters.shards_wrong++;
-    if (data_control_serves(control) && control->version >= DFS_SINCE_SHARDS)
+    if (data_control_serves(control))
         dfs_link_send(&control->peer->link, dfs_link_request(&control->peer->link), DFS_MSG_SHARD_BAD, &message);
     holder_reset(holder, HOLDER_FAILED);
 }

@@ -141,13 +141,6 @@ void data_seen_store(struct data_seen *seen)
                    (struct dfs_disk_op){.verb = DFS_DISK_CREATE, .name = name});
 }
 
-void data_seen_follow(struct data_seen *seen, uint64_t position)
-{
-    seen->mark = 0;
-    seen->newest = (struct data_position){.position = position, .mark = 0};
-    data_seen_store(seen);
-}
-
 void data_seen_told(struct data_seen *seen, uint64_t position)
 {
     if (position != 0 && seen->newest.mark != seen->mark) {

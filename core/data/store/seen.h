@@ -19,7 +19,7 @@ struct data_seen {
     struct data_server *server;
     const struct data_marker *marker;
     struct data_dir *dir;
-    uint64_t mark;               /* of the journal that was joined; 0: none, or of version 1 */
+    uint64_t mark;               /* of the journal that was joined; 0: none */
     struct data_position newest; /* change of a journal that this server was told of */
     struct data_position stored; /* the newest that is written down */
     struct data_position target; /* being written */
@@ -37,9 +37,6 @@ void data_seen_listed_all(struct data_seen *seen);
 
 /* Writes the position down now, unless it is already there or the store is away. */
 void data_seen_store(struct data_seen *seen);
-
-/* Metadata of version 1 was joined: its journal counts from now on. */
-void data_seen_follow(struct data_seen *seen, uint64_t position);
 
 /* The journal that was joined is at this position; 0: it has changed nothing. The first time it is written down at once, later lazily. */
 void data_seen_told(struct data_seen *seen, uint64_t position);

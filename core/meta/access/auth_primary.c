@@ -11,7 +11,6 @@
 #include "core/meta/failover/servers.h"
 #include "core/meta/persist/space.h"
 #include "core/meta/server/reply.h"
-#include "core/wire/version.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -24,7 +23,6 @@
 /* A secondary finds a new primary sooner. */
 #define MISSED_NS (20 * DFS_SECONDS)
 #define RETRY_NS DFS_SECONDS
-#define RETRY_OLD_NS (10 * DFS_SECONDS)
 
 static const struct dfs_w_host *primary_of(const struct meta_r_hosts *record)
 {
@@ -54,12 +52,11 @@ static uint64_t highest_turn(const struct meta_auth_primary *primary)
 }
 
 /* Why editions cannot be recorded, as a clause; NULL: they can. */
-static const char *obstacle(const struct dfs_meta *meta, const struct meta_auth_primary *primary)
+static const char *obstacle(const struct dfs_meta *meta)
 {
     if (meta_lead_is_alone(meta->lead) || (meta->hosts->record.flags & DFS_HOSTS_MOVED) == 0)
         return "automatic handover needs three control hosts";
-    return server_at(primary, &primary->addr)->is_old ? "automatic handover needs release 0.4 on all control hosts"
-                                                      : NULL;
+    return NULL;
 }
 
 static bool may_append(const struct dfs_meta *meta)
@@ -312,7 +309,7 @@ const char *meta_auth_primary_outlook(const struct dfs_meta *meta, const struct 
 {
     if (primary->count == 0)
         return NULL;
-    const char *why = obstacle(meta, primary);
+    const char *why = obstacle(meta);
 
     if (why != NULL)
         return why;
@@ -333,7 +330,7 @@ static bool may_begin(const struct dfs_meta *meta, const struct meta_auth_primar
     const struct dfs_m_auth_report *report = &server_at(primary, &primary->addr)->report;
 
     /* A new leader has yet to read the standbys' releases. */
-    return meta->servers->count > 1 && obstacle(meta, primary) == NULL && report->is_primary && report->edition != 0 &&
+    return meta->servers->count > 1 && obstacle(meta) == NULL && report->is_primary && report->edition != 0 &&
            report->turn == highest_turn(primary);
 }
 
@@ -368,7 +365,7 @@ static void stop_recording_if_unsafe(struct dfs_meta *meta, const struct meta_au
 {
     const struct meta_r_hosts *record = &meta->hosts->record;
 
-    if (record->auth_edition != 0 && (obstacle(meta, primary) != NULL || highest_turn(primary) > record->auth_turn))
+    if (record->auth_edition != 0 && (obstacle(meta) != NULL || highest_turn(primary) > record->auth_turn))
         record_edition(meta, record->auth_turn, 0);
 }
 
@@ -455,16 +452,11 @@ void meta_auth_primary_on_message(struct dfs_meta *meta, struct meta_auth_primar
     for (uint32_t i = 0; i < primary->count; i++)
         if (primary->servers[i].peer == meta_peer_name_of(peer))
             server = &primary->servers[i];
-    if (server != NULL && in->number == DFS_MSG_KEYS) {
-        server->is_old = true;
-        server->connect_at = dfs_time_add(meta->fair, RETRY_OLD_NS);
-    }
     if (server == NULL || in->number != DFS_MSG_AUTH_REPORT || !meta_is_serving(meta) ||
         is_listed_elsewhere(meta, peer, &server->addr)) {
         meta_peer_close(meta, peer, DFS_OK, "unexpected");
         return;
     }
-    server->is_old = false;
     server->report = *(const struct dfs_m_auth_report *)in->body;
     note_clock(meta, server);
     if (!server->report.misses_primary || !server_at(primary, &primary->addr)->report.is_primary)
@@ -506,8 +498,7 @@ dfs_time_ns meta_auth_primary_step(struct dfs_meta *meta, struct meta_auth_prima
     dfs_time_ns next = DFS_NEVER;
 
     follow_hosts(meta, primary);
-    if (primary->count == 0 ||
-        dfs_version_capped(DFS_SINCE_AUTH_ORDERS, meta->config.protocol_cap) < DFS_SINCE_AUTH_ORDERS)
+    if (primary->count == 0)
         return DFS_NEVER;
     /* A journal that may be outdated must not direct the auth servers, nor judge them. And a server that is told
      * that it is behind withholds the keys. */

@@ -16,7 +16,6 @@ struct meta_auth_server {
     dfs_time_ns connect_at;
     dfs_time_ns leased_until;        /* it may serve logins until then, by an order of this leader or an earlier one */
     dfs_time_ns misses_since;        /* it reports that it cannot reach a primary that works; 0: it does not */
-    bool is_old;                     /* it has replied with its keys */
     struct dfs_m_auth_report report; /* on the open connection; all zeros: none */
     int64_t skews_s[2]; /* of its clock against this server's, in the last two reports; 0: within the limit */
 };

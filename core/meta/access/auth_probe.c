@@ -26,7 +26,7 @@ void meta_auth_probe_step(struct dfs_meta *meta, struct meta_auth_probe *probe)
     probe->answered = false;
     probe->peer = meta_peer_connect(meta, &meta->config.auth_others.at[asked(meta, probe)].addr, DFS_ROLE_AUTH,
                                     META_PEER_AUTH, DFS_FINDER_SILENCE_NS);
-    meta_releases_ask_auth(meta, probe->peer);
+    meta_releases_ask_auth(probe->peer);
 }
 
 void meta_auth_probe_answered(struct dfs_meta *meta, struct meta_auth_probe *probe, const struct dfs_m_keys *keys)
@@ -34,7 +34,7 @@ void meta_auth_probe_answered(struct dfs_meta *meta, struct meta_auth_probe *pro
     meta->discovery->auth[1 + asked(meta, probe)] = probe->peer->from;
     probe->answered = true;
     probe->others[asked(meta, probe)].certificate_s = probe->peer->link.peer.expires_s;
-    probe->others[asked(meta, probe)].release = meta_release_of_auth(keys);
+    probe->others[asked(meta, probe)].release = keys->release;
     meta_peer_close(meta, probe->peer, DFS_OK, "keys");
 }
 

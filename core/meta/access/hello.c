@@ -13,7 +13,7 @@
 #include "core/meta/server/reply.h"
 #include "core/wire/host_login.h"
 #include "core/wire/release.h"
-#include "core/wire/version.h"
+#include "core/wire/previous.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -117,7 +117,7 @@ static void keys_ask(struct dfs_meta *meta)
     meta->hello->auth = meta_peer_connect(
         meta, dfs_finder_addr(&meta->hello->finder), DFS_ROLE_AUTH, META_PEER_AUTH,
         dfs_finder_patience(&meta->hello->finder, DFS_FINDER_SILENCE_NS, 0, meta->config.connect_timeout_ns));
-    meta_releases_ask_auth(meta, meta->hello->auth);
+    meta_releases_ask_auth(meta->hello->auth);
 }
 
 void meta_hello_start(struct dfs_meta *meta)
@@ -216,11 +216,11 @@ void meta_on_keys(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reques
     if (meta->hello->finder.at == 0) {
         meta->hello->failed[0] = '\0';
         meta->hello->certificate_s = peer->link.peer.expires_s;
-        meta->hello->release = meta_release_of_auth(body);
+        meta->hello->release = body->release;
         meta_auth_probe_begin(meta, &meta->hello->probe);
     } else {
         meta->hello->probe.others[meta->hello->finder.at - 1] =
-            (struct meta_auth_other){.certificate_s = peer->link.peer.expires_s, .release = meta_release_of_auth(body)};
+            (struct meta_auth_other){.certificate_s = peer->link.peer.expires_s, .release = body->release};
     }
     dfs_trouble_over(trouble_of(meta->hello), &meta->env);
     if (meta_token_clock_auth(meta, true))
@@ -250,16 +250,9 @@ static void refuse(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reque
 }
 
 /* Says nothing about journaled state, so it need not wait. */
-static void welcome(const struct dfs_meta *meta, struct meta_peer *peer, uint32_t request)
+static void welcome(struct meta_peer *peer, uint32_t request)
 {
-    const struct dfs_m_welcome message = {.version = peer->version};
-
-    if (peer->version >= DFS_SINCE_NEGOTIATION)
-        dfs_link_send(&peer->link, request, DFS_MSG_WELCOME, &message);
-    else if (meta->config.protocol_cap == DFS_PROTOCOL_LEAST)
-        dfs_link_send_status(&peer->link, request, DFS_OK, NULL);
-    else
-        dfs_link_send_status(&peer->link, request, DFS_OK, DFS_WORDS_KNOWS_HELLO_2);
+    dfs_link_send(&peer->link, request, DFS_MSG_WELCOME, &(struct dfs_m_welcome){.version = peer->version});
 }
 
 /* Once a minute. */
@@ -306,7 +299,7 @@ static void admit(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reques
     }
     peer->claims = *claims;
     meta_peer_enter(meta, peer, META_PEER_KNOWN, why);
-    welcome(meta, peer, request);
+    welcome(peer, request);
 }
 
 /* The token outlives its message. */
@@ -350,9 +343,8 @@ static void check(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reques
         return;
     }
     meta_peer_enter(meta, peer, META_PEER_STRANGER, why);
-    /* Clients of 0.3 match a phrase of this text (see core/client/cause.c). */
     struct dfs_m_status answer =
-        meta_outage_status(peer, DFS_OUTAGE_NO_KEYS, "still waiting for the auth server's public keys");
+        meta_outage_status(DFS_OUTAGE_NO_KEYS, "still waiting for the auth server's public keys");
 
     answer.retry_after_ns = KEYS_PAUSE_NS;
     meta_reply(meta, peer, request, DFS_MSG_STATUS, &answer);
@@ -462,22 +454,33 @@ static void admit_host_login(struct dfs_meta *meta, struct meta_peer *peer)
     meta->conns->clients_count++;
 }
 
+bool meta_hello_agrees(const struct dfs_meta *meta, struct meta_peer *peer, const struct dfs_incoming *in)
+{
+    const struct dfs_m_hello *hello = in->body;
+    const struct dfs_m_join *join = in->body;
+    const uint16_t cap = meta->config.protocol_cap;
+
+    if (in->number == DFS_MSG_JOIN) {
+        peer->version = dfs_version_choose(join->least, join->most, cap);
+        peer->remedy = peer->version == 0 ? dfs_version_remedy(join->most) : NULL;
+    } else if (in->number == DFS_MSG_HELLO) {
+        peer->version = dfs_previous_version_at_meta(&peer->link, hello, cap);
+        peer->remedy = peer->version == 0 ? dfs_version_remedy(hello->most) : NULL;
+        if (dfs_previous_redirect_at_meta(&peer->link, in->request, hello))
+            return false;
+    }
+    if (peer->remedy != NULL)
+        dfs_link_send_status(&peer->link, in->request, DFS_BAD_REQUEST, peer->remedy);
+    return peer->remedy == NULL;
+}
+
 void meta_on_hello(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_hello *body)
 {
-    const uint16_t version = dfs_version_capped(dfs_version_of_hello(body), meta->config.protocol_cap);
-
-    if (version == 0) {
-        meta_reply_status(
-            meta, peer, request, DFS_BAD_REQUEST,
-            "the metadata server and this client have no protocol version in common; upgrade the older one");
-        return;
-    }
-    peer->version = version;
     meta_discovery_send(meta, peer);
     if (peer->kind == META_PEER_STANDBY && dfs_text_equal(body->token, dfs_text_of(DFS_HOST_LOGIN_TOKEN)))
         admit_host_login(meta, peer);
     if (peer->kind != META_PEER_CLIENT || is_host_login(peer))
-        welcome(meta, peer, request); /* its certificate says it all */
+        welcome(peer, request); /* its certificate says it all */
     else
         check(meta, peer, request, body->token, true, "hello");
 }

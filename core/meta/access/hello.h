@@ -36,6 +36,9 @@ void meta_hello_init(struct dfs_meta *meta);
 void meta_hello_close(struct dfs_meta *meta);
 
 /* Asks auth for its keys now, and from then on again and again. */
+/* Sets peer->version at HELLO and JOIN. false: no version is agreed, and the message was answered. */
+bool meta_hello_agrees(const struct dfs_meta *meta, struct meta_peer *peer, const struct dfs_incoming *in);
+
 void meta_hello_start(struct dfs_meta *meta);
 /* Returns the next deadline (mono). */
 dfs_time_ns meta_hello_step(struct dfs_meta *meta);

@@ -6,26 +6,10 @@
 #include "core/meta/access/hello.h"
 #include "core/wire/release.h"
 
-void meta_releases_ask_auth(const struct dfs_meta *meta, struct meta_peer *auth)
+void meta_releases_ask_auth(struct meta_peer *auth)
 {
-    /* A server without a number asks as the unnumbered releases do. */
-    const struct dfs_m_keys_get get = {.reserved = meta->config.release != DFS_RELEASE_UNKNOWN ? DFS_WANTS_KEYS_2 : 0};
-    const uint32_t request = dfs_link_request(&auth->link);
-
-    dfs_link_send(&auth->link, request, DFS_MSG_KEYS_GET, &get);
-}
-
-uint32_t meta_release_of_auth(const struct dfs_m_keys *keys)
-{
-    return keys->is_extended ? keys->release : DFS_RELEASE_BEFORE_0_4;
-}
-
-/* Release 0.1 cannot share a journal, and 0.2 reports no journal format. */
-static uint32_t release_of_metadata(const struct meta_r_told *told)
-{
-    if (told->release != DFS_RELEASE_UNKNOWN)
-        return told->release;
-    return told->format != 0 ? DFS_RELEASE_0_3 : DFS_RELEASE_0_2;
+    dfs_link_send(&auth->link, dfs_link_request(&auth->link), DFS_MSG_KEYS_GET,
+                  &(struct dfs_m_keys_get){.reserved = DFS_WANTS_KEYS_2});
 }
 
 void meta_releases_add_control(const struct dfs_meta *meta, struct dfs_arena *arena, struct dfs_m_health_done *done)
@@ -36,7 +20,7 @@ void meta_releases_add_control(const struct dfs_meta *meta, struct dfs_arena *ar
     DFS_ASSERT(done->metadata_releases != NULL && done->auth_releases != NULL);
     done->metadata_releases_count = done->metadata_count;
     for (uint32_t i = 0; i < done->metadata_count; i++)
-        done->metadata_releases[i].value = release_of_metadata(&meta->servers->at[i].told);
+        done->metadata_releases[i].value = meta->servers->at[i].told.release;
     done->auth_releases_count = done->auth_count;
     for (uint32_t i = 0; i < done->auth_count; i++)
         done->auth_releases[i].value = i == 0 ? meta->hello->release : meta->hello->probe.others[i - 1].release;

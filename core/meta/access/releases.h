@@ -7,9 +7,7 @@
 #include "core/meta/server/conn.h"
 
 /* Sends KEYS_GET on a new connection to an auth server. */
-void meta_releases_ask_auth(const struct dfs_meta *meta, struct meta_peer *auth);
-/* The release of the auth server that has replied with these keys. */
-uint32_t meta_release_of_auth(const struct dfs_m_keys *keys);
+void meta_releases_ask_auth(struct meta_peer *auth);
 
 /* Fills the releases of a reply that already lists the metadata and auth servers. The lists are in the arena. */
 void meta_releases_add_control(const struct dfs_meta *meta, struct dfs_arena *arena, struct dfs_m_health_done *done);

@@ -206,9 +206,6 @@
     X(CLOCKS_DIFFER, \
       "An auth server's clock differs from the leader's.", \
       "correct the clock that is wrong, and run NTP on all control hosts; logins depend on them") \
-    X(OLD_CLIENT, \
-      "Mounts use file locks, but an account writes with an older client that ignores them.", \
-      "upgrade the mounts and libdfs programs of that account") \
     X(QUOTA_NEARLY_FULL, \
       "90% of a quota is in use.", \
       "delete files and empty the trash, or raise the limit with dfs quota set") \

@@ -136,8 +136,6 @@ const char *meta_check_public_words(enum meta_check_name check, const char *word
         return "a running server could not start or reconnect; dfs status names it and the cause";
     if (check == META_CHECK_KEY_MISSING)
         return "a control host lacks a key or certificate; dfs status names the file";
-    if (check == META_CHECK_OLD_CLIENT)
-        return "mounts are using file locks, but an account writes files with an older client that ignores locks";
     if (check == META_CHECK_SERVICE_FAILED)
         return "a backup, mirror or gateway has failed or is overdue; dfs status has the reason";
     if (check == META_CHECK_REPLICAS_DIFFER)
@@ -162,7 +160,6 @@ static void run_checks(const struct dfs_meta *meta, bool wants_acknowledged, met
     meta_check_shared(&saying);
     meta_check_auth(&saying);
     meta_check_failover(&saying);
-    meta_check_clients(&saying);
     meta_check_quotas(&saying);
     meta_check_trash(&saying);
     meta_check_services(&saying);

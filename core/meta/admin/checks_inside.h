@@ -45,7 +45,6 @@ bool meta_control_hosts_share_machine(const struct dfs_meta *meta);
 void meta_check_trash(const struct meta_saying *saying);
 void meta_check_services(const struct meta_saying *saying);
 void meta_check_backup(const struct meta_saying *saying);
-void meta_check_clients(const struct meta_saying *saying);
 void meta_check_quotas(const struct meta_saying *saying);
 void meta_check_snapshots(const struct meta_saying *saying);
 

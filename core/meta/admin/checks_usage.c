@@ -1,11 +1,10 @@
-/* checks_usage.c - the checks of the trash, services, backups, clients, quotas and snapshots. */
+/* checks_usage.c - the checks of the trash, services, backups, quotas and snapshots. */
 #include "core/meta/admin/checks_inside.h"
 #include "core/meta/admin/services.h"
 #include "core/meta/content/backup.h"
 #include "core/meta/content/shortage.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/hosts.h"
-#include "core/meta/sessions/session.h"
 #include "core/meta/snapshots/take.h"
 #include "core/meta/tree/usage.h"
 #include "core/wire/service.h"
@@ -14,9 +13,6 @@
 
 /* A cluster has time for its first backup. */
 #define FIRST_BACKUP_MS (UINT64_C(24) * 3600 * 1000)
-
-/* A write by an old client, or a lock request, counts as recent for this long. */
-#define OLD_CLIENT_NS (600 * DFS_SECONDS)
 
 /* A cluster that stays too small keeps raising TRASH_EXPIRED_EARLY; a single incident does for this long. */
 #define YIELDED_MS (UINT64_C(3600) * 1000)
@@ -94,18 +90,6 @@ void meta_check_backup(const struct meta_saying *saying)
     else if (meta_backup_is_old(meta))
         meta_say(saying, META_CHECK_OLD_BACKUP, NULL, "the last recorded metadata backup is %llu days old",
                  (unsigned long long)((wall_ms - backup_ms) / FIRST_BACKUP_MS));
-}
-
-/* Only while others rely on locks, so that an upgrade alone raises no alarm. */
-void meta_check_clients(const struct meta_saying *saying)
-{
-    const struct meta_clients *clients = saying->meta->clients;
-
-    if (clients->old_mount_at != 0 && saying->meta->now - clients->old_mount_at < OLD_CLIENT_NS &&
-        clients->locked_at != 0 && saying->meta->now - clients->locked_at < OLD_CLIENT_NS)
-        meta_say(saying, META_CHECK_OLD_CLIENT, NULL,
-                 "mounts are using file locks, but account %s writes files with an older client that ignores locks",
-                 clients->old_mount_user);
 }
 
 /* The text names a directory or an account, so it is only for administrators. */

@@ -30,7 +30,7 @@ struct meta_result meta_on_features(struct dfs_meta *meta, struct meta_request *
 {
     const struct meta_clients *clients = meta->clients;
     const uint32_t missing = body->enable & ~meta->records->features;
-    struct dfs_w_old_client listed[2][DFS_OLD_CLIENTS_MAX];
+    struct dfs_w_old_client listed[DFS_OLD_CLIENTS_MAX];
 
     if ((body->enable & ~DFS_FEATURES_ALL) != 0)
         return meta_status(DFS_REFUSED, "unknown feature; upgrade the metadata servers");
@@ -42,15 +42,11 @@ struct meta_result meta_on_features(struct dfs_meta *meta, struct meta_request *
         meta_append(meta, META_RECORD_FEATURES, &(struct meta_r_features){meta->records->features | missing});
         meta_audit(meta, request->peer, "feature enabled", "stream", strlen("stream"));
     }
-    list(&clients->without_extents, listed[0]);
-    list(&clients->without_acls, listed[1]);
+    list(&clients->without_acls, listed);
     return meta_answer(meta, request,
                        &(struct dfs_m_features_done){.features = meta->records->features,
                                                      .since_ms = clients->begun_wall / DFS_MILLISECONDS,
-                                                     .more = clients->without_extents.has_more,
-                                                     .clients = listed[0],
-                                                     .clients_count = clients->without_extents.count,
                                                      .more_mounts = clients->without_acls.has_more,
-                                                     .mounts = listed[1],
+                                                     .mounts = listed,
                                                      .mounts_count = clients->without_acls.count});
 }

@@ -65,8 +65,8 @@ static struct verdict file_check(const struct dfs_meta *meta, const struct meta_
 /* Whole files are counted, the others are named: DATA_LOST, BLOCK_LOST (the writer sent a block that does not open),
  * UNAVAILABLE (its servers are stopped), BLOCK_CORRUPT, BLOCK_MISSING (copies are missing), OK (whole, but replicas are
  * misplaced). */
-static void path_check(struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_version *version,
-                       struct dfs_text path, struct dfs_m_fsck_page *page)
+static void path_check(struct dfs_meta *meta, const struct meta_version *version, struct dfs_text path,
+                       struct dfs_m_fsck_page *page)
 {
     const struct verdict verdict = version != NULL ? file_check(meta, version, page) : (struct verdict){.lost = true};
     struct dfs_w_fsck_path *named;
@@ -76,18 +76,17 @@ static void path_check(struct dfs_meta *meta, const struct meta_peer *peer, cons
         return;
     named = &page->paths[page->paths_count++];
     named->path = path;
-    named->status = verdict.lost                                            ? DFS_DATA_LOST
-                    : verdict.closed                                        ? DFS_BLOCK_LOST
-                    : verdict.is_offline                                    ? DFS_UNAVAILABLE
-                    : verdict.differs && peer->version >= DFS_SINCE_DIGESTS ? DFS_EXISTS
-                    : verdict.corrupt                                       ? DFS_BLOCK_CORRUPT
-                    : verdict.under                                         ? DFS_BLOCK_MISSING
-                                                                            : DFS_OK;
+    named->status = verdict.lost         ? DFS_DATA_LOST
+                    : verdict.closed     ? DFS_BLOCK_LOST
+                    : verdict.is_offline ? DFS_UNAVAILABLE
+                    : verdict.differs    ? DFS_EXISTS
+                    : verdict.corrupt    ? DFS_BLOCK_CORRUPT
+                    : verdict.under      ? DFS_BLOCK_MISSING
+                                         : DFS_OK;
 }
 
 struct checking {
     struct dfs_meta *meta;
-    const struct meta_peer *peer;
     struct meta_deep_check *deep;
     struct dfs_m_fsck_page page;
     size_t bytes;
@@ -113,7 +112,7 @@ static bool examine(struct checking *checking, const struct meta_version *versio
     text[above.count] = '/';
     memcpy(text + bytes - below.count, below.at, below.count);
     checking->examined = (struct dfs_text){text, bytes};
-    path_check(checking->meta, checking->peer, version, checking->examined, page);
+    path_check(checking->meta, version, checking->examined, page);
     if (checking->deep != NULL && version != NULL)
         meta_deep_select(checking->meta, checking->deep, version);
     return true;
@@ -173,7 +172,7 @@ static bool check_past(struct checking *checking, const struct meta_request *req
 bool meta_fsck_page(struct dfs_meta *meta, const struct meta_request *request, const struct dfs_m_fsck *body,
                     struct meta_deep_check *deep, struct dfs_m_fsck_page *ret_page)
 {
-    struct checking checking = {.meta = meta, .peer = request->peer, .deep = deep};
+    struct checking checking = {.meta = meta, .deep = deep};
     struct dfs_m_fsck_page *page = &checking.page;
 
     page->paths = dfs_arena_take(&meta->scratch, DFS_LIST_PAGE_MAX, sizeof *page->paths);

@@ -350,44 +350,16 @@ static bool note_availability(const struct dfs_meta *meta, char ret_words[DFS_WO
            meta_failover_lack(meta) == META_LACKS_NOTHING;
 }
 
-/* A note, because their configuration files may list all metadata servers. */
-static bool note_old_servers(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
-{
-    uint32_t count = 0;
-
-    for (uint32_t i = 0; i < meta->nodes->count; i++) {
-        const struct meta_node *node = meta_node_at(meta, (uint16_t)i);
-
-        count += node->member.present && node->version != 0 && node->version < DFS_SINCE_DISCOVERY;
-    }
-    (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX,
-                   "failover is at risk: %u data server%s too old to learn the addresses of new control hosts; upgrade "
-                   "and restart all data servers",
-                   count, count == 1 ? " is" : "s are");
-    return count > 0 && meta_has_control_hosts(meta) && meta->hosts->record.hosts_count > 1;
-}
-
-static bool note_unrehearsed(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
-{
-    const uint32_t count = meta_restart_unrehearsed(meta);
-
-    (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX,
-                   "%u server%s too old to report what would prevent a restart; use --check-config there before you "
-                   "restart one",
-                   count, count == 1 ? " is" : "s are");
-    return count > 0;
-}
-
-/* A note, because the feature may be enabled before the last remount. An idle mount has no session, and is not seen. */
+/* An idle mount has no session, and is not seen. */
 static bool note_without_acls(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
 {
     const struct meta_old_clients *mounts = &meta->clients->without_acls;
-    bool is_recent = meta->clients->old_mount_at != 0 && meta->now - meta->clients->old_mount_at < RECENT_NS;
+    bool is_recent = false;
 
     for (uint32_t i = 0; i < mounts->count; i++)
         is_recent |= mounts->at[i].seen_at + RECENT_NS > meta->wall;
     (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX,
-                   "mounts that ignore ACLs were used within the last hour, and can grant access that an ACL denies; "
+                   "mounts that cannot enforce ACLs were used within the last hour, and deny what only an ACL grants; "
                    "upgrade and remount those that dfs features lists");
     return is_recent && (meta->records->features & DFS_FEATURE_ACLS) != 0;
 }
@@ -423,7 +395,7 @@ static bool (*const notes[])(const struct dfs_meta *meta, char ret_words[DFS_WOR
     /* clang-format off */
     note_no_changes,   note_refusals,     note_lost_trash,  note_orphans,       note_history,      note_stopped,
     note_ack,          note_overloaded,   note_drained,     note_few_hosts,     note_misplaced,    note_plain,
-    note_joining,      note_availability, note_old_servers, note_many_replicas, note_etcd_release, note_unrehearsed,
+    note_joining,      note_availability, note_many_replicas, note_etcd_release,
     note_without_acls, note_no_schedule,  note_refill,      meta_packing_note,
     meta_note_conversions, meta_note_no_spare_disk, meta_note_classes
     /* clang-format on */
@@ -678,10 +650,9 @@ struct meta_result meta_on_health(struct dfs_meta *meta, struct meta_request *re
     struct dfs_m_health_done done;
 
     meta_health(meta, &meta->scratch, false, &done);
-    done.is_extended = ask->is_extended;
-    /* It does not wait for the journal: a disk that takes nothing is what an operator has to hear of, and so is a shared journal that does not answer.
-     * HEALTH_DONE has no checks that could say the latter, so it waits for that. */
-    if (done.is_extended && (meta_lead_is_cut_off(meta->lead) || meta->servers->is_engine_full))
+    (void)ask;
+    /* It does not wait for the journal: a disk that takes nothing is what an operator has to hear of, and so is a shared journal that does not answer. */
+    if (meta_lead_is_cut_off(meta->lead) || meta->servers->is_engine_full)
         dfs_link_send(&request->peer->link, request->id, DFS_MSG_HEALTH_DONE, &done);
     else
         meta_send(meta, request->peer, request->id, DFS_MSG_HEALTH_DONE, &done);

@@ -34,7 +34,7 @@ static const struct dfs_obstacle *if_it_counts(const struct dfs_meta *meta, cons
     return obstacle;
 }
 
-/* All that a standby of release 0.4 reports. */
+/* A missing key is reported beside the obstacle, which may be one that does not count. */
 static const struct dfs_obstacle *of_missing_key(uint8_t missing_key)
 {
     static const struct dfs_obstacle obstacles[] = {
@@ -100,18 +100,4 @@ const char *meta_restart_obstacle(const struct dfs_meta *meta, const struct dfs_
     return dfs_id_equal(server, &meta->config.node) && meta_rejoin_stranded(meta, server) != NULL
                ? "some data servers could not connect to it again; see dfs status"
                : NULL;
-}
-
-uint32_t meta_restart_unrehearsed(const struct dfs_meta *meta)
-{
-    uint32_t count = 0;
-
-    for (uint32_t i = 0; i < meta->nodes->count; i++) {
-        const struct meta_node *node = meta->nodes->by_index[i];
-
-        count += node->member.present && node->version != 0 && node->version < DFS_SINCE_REHEARSALS;
-    }
-    for (uint32_t i = 0; i < meta->servers->count; i++)
-        count += !meta->servers->at[i].told.echoes && meta_server_is_heard(meta, &meta->servers->at[i]);
-    return meta->rehearsal->is_enabled ? count : 0;
 }

@@ -13,7 +13,4 @@ const struct dfs_obstacle *meta_restart_of_metadata(const struct dfs_meta *meta,
 /* The same for an auth server, by its index in meta->rehearsal->auths. */
 const struct dfs_obstacle *meta_restart_of_auth(const struct dfs_meta *meta, uint32_t index);
 
-/* The number of running data and metadata servers that are too old to rehearse. */
-uint32_t meta_restart_unrehearsed(const struct dfs_meta *meta);
-
 #endif

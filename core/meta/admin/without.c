@@ -175,8 +175,6 @@ static struct meta_result answer(struct dfs_meta *meta, struct meta_request *req
         else
             look_at(meta, number, &question, &page);
     }
-    if (request->peer->version < DFS_SINCE_DIGESTS) /* its drain waits only for this figure */
-        page.thin += page.uncompared + page.disputed;
     page.next = number <= meta->map->blocks.used ? number : 0;
     return meta_answer(meta, request, &page);
 }

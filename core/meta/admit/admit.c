@@ -7,7 +7,7 @@
 #include "core/meta/persist/space.h"
 #include "core/meta/server/parked.h"
 #include "core/meta/server/reply.h"
-#include "core/meta/sessions/features.h"
+#include "core/meta/sessions/mounts.h"
 #include "core/meta/sessions/readers.h"
 #include "core/meta/sessions/recall.h"
 #include "core/meta/sessions/write_lease.h"
@@ -50,6 +50,8 @@ static enum dfs_status find_session(struct dfs_meta *meta, struct meta_request *
         return DFS_OK;
     const enum dfs_status status = meta_session_find(meta, request->peer, *intent->session, &request->session);
 
+    if (status == DFS_OK && request->session->is_mount)
+        meta_mounts_note(request->peer);
     if (status != DFS_SESSION_ENDED || intent->session_rule != META_SESSION_OPTIONAL)
         return status;
     *intent->session = 0;
@@ -90,8 +92,7 @@ static enum dfs_status find_targets(struct dfs_meta *meta, struct meta_request *
 
 static bool refuse_read_only(struct dfs_meta *meta, const struct meta_request *request, const char *words)
 {
-    return finish(meta, request,
-                  meta_status(request->peer->version >= DFS_SINCE_SNAPSHOTS ? DFS_READ_ONLY : DFS_DENIED, words));
+    return finish(meta, request, meta_status(DFS_READ_ONLY, words));
 }
 
 /* Finds the session and the targets. A change that was made before they went is still answered as it was then. */

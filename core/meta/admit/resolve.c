@@ -116,8 +116,7 @@ enum dfs_status meta_resolve_past(struct dfs_meta *meta, struct meta_request *re
     while (target->past == META_ALSO_PAST_PREFIX && path.count > 0 && path.at[path.count - 1] != '/')
         path.count--;
     path = target->is_prefix ? meta_folder_of(path) : path;
-    if (status != DFS_OK || request->peer->version < DFS_SINCE_SNAPSHOTS || (target->at != NULL && *target->at != 0) ||
-        !meta_view_split(meta, path, &index, &above))
+    if (status != DFS_OK || (target->at != NULL && *target->at != 0) || !meta_view_split(meta, path, &index, &above))
         return status;
     const uint32_t skipped = (uint32_t)dfs_min(above + strlen(DFS_SNAPSHOTS_NAME "/"), path.count);
 

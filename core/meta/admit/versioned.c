@@ -59,8 +59,7 @@ bool meta_bypasses_versioning(const struct dfs_meta *meta, const struct meta_req
     if (meta->records->buckets.count == 0)
         return false;
     const bool may_not_repair =
-        intent->versions == META_VERSIONS_REPAIR &&
-        (request->peer->version < DFS_SINCE_EXACT_COPIES || !meta_scope_allows(request->peer, "a", dfs_text_of("")));
+        intent->versions == META_VERSIONS_REPAIR && !meta_scope_allows(request->peer, "a", dfs_text_of(""));
 
     return is_protected(meta, intent, &intent->target, may_not_repair ? META_VERSIONS_UNAWARE : intent->versions) ||
            is_protected(meta, intent, &intent->to, META_VERSIONS_UNAWARE);

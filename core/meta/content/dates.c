@@ -1,7 +1,6 @@
 #include "core/meta/content/dates.h"
 
 #include "core/base/minmax.h"
-#include "core/wire/capability.h"
 
 /* A writer's ctime is used if its clock is no further off than this. */
 #define CLOCK_SLACK_NS (60 * DFS_SECONDS)
@@ -43,7 +42,7 @@ static uint64_t changed_ms(const struct meta_dating *dating, bool is_redated)
     const uint64_t last_ms = last_changed_ns(dating) / DFS_MILLISECONDS;
     const bool is_near =
         edit->changed_ns < dating->now + CLOCK_SLACK_NS && edit->changed_ns + CLOCK_SLACK_NS > dating->now;
-    const bool was_seen = dating->protocol >= DFS_SINCE_WRITE_TIMES && said_ms < dating->seen_until / DFS_MILLISECONDS;
+    const bool was_seen = said_ms < dating->seen_until / DFS_MILLISECONDS;
 
     if (edit->kind == DFS_EDIT_NONE)
         return now_ms;

@@ -3,8 +3,7 @@
  *
  * A writer has shown the time of its last write to its own programs, so a commit keeps that time if it can. But an
  * incremental backup that has seen the old content since then would never copy the new one. Such a commit gets the
- * server's time instead. An mtime that a program has chosen always stays. So do the times of older mounts, which
- * would show the difference to the programs that have written the file.
+ * server's time instead. An mtime that a program has chosen always stays.
  */
 #ifndef DFS_CORE_META_CONTENT_DATES_H
 #define DFS_CORE_META_CONTENT_DATES_H
@@ -16,7 +15,6 @@ struct meta_dating {
     const struct dfs_m_put_commit *body;
     const struct meta_version *previous; /* NULL: none that other clients can see */
     const struct meta_version *reserved; /* the writer's uncommitted file, or NULL */
-    uint16_t protocol;                   /* of the writer */
     dfs_wall_ns now;
     dfs_wall_ns seen_until; /* sessions/readers.h */
 };

@@ -8,7 +8,7 @@
  * If a snapshot keeps most of a run, a rewrite would store it twice. Its slices may then be a sixteenth as long, until
  * the file has half of the extents that it may have. Snapshots and mirrors so cost about as much as the writes.
  *
- * Clients of protocol 5 can read a version that consists of whole blocks, so every batch leaves it that way: its runs
+ * A batch keeps whole blocks whole: its runs
  * end between slices, and a page has only one of them, because a batch joins the spans of a page into one upload.
  */
 #ifndef DFS_CORE_META_CONTENT_FRAGMENTS_H

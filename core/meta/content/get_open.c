@@ -5,7 +5,6 @@
 #include "core/base/minmax.h"
 #include "core/env/marks.h"
 #include "core/meta/admit/admit.h"
-#include "core/meta/content/legacy_plan.h"
 #include "core/meta/content/put.h"
 #include "core/meta/copies/copymap.h"
 #include "core/meta/members/locate.h"
@@ -113,7 +112,7 @@ static bool block_plan(struct dfs_meta *meta, struct meta_peer *peer, uint32_t r
     /* A plan without replicas is an answer too: the client learns that this block is lost, and can still read other parts of the file. */
     ret_plan->lost = count == 0 && meta_nodes_are_all_here(meta);
     (void)meta_grant_make(meta, &ret_plan->grant, &id, block->length_bytes,
-                          DFS_GRANT_READ | meta_grant_seal_flags(peer, (block->file->flags & META_FILE_SEALED) != 0),
+                          DFS_GRANT_READ | meta_grant_seal_flags((block->file->flags & META_FILE_SEALED) != 0),
                           peer->link.peer.fingerprint, nodes, count);
     return true;
 }
@@ -159,16 +158,8 @@ static bool grants_make(struct dfs_meta *meta, struct meta_peer *peer, uint32_t 
         else if (!block_plan(meta, peer, request, blocks[i], is_first, &plan->plan[i]))
             return false;
     }
-    if (!has_seals(meta, blocks, plan->plan_count))
-        return true;
-    if (peer->version < DFS_SINCE_SEALING) {
-        meta_reply_status(
-            meta, peer, request, DFS_BAD_REQUEST,
-            "the file is client-side encrypted, which this client does not support; upgrade dfs (protocol "
-            "version 5 or later)");
-        return false;
-    }
-    seals_make(meta, blocks, plan);
+    if (has_seals(meta, blocks, plan->plan_count))
+        seals_make(meta, blocks, plan);
     return true;
 }
 
@@ -197,21 +188,6 @@ static void page_of_slices(const struct dfs_meta *meta, const struct meta_versio
     plan->end_offset = plan->plan_count == meta_page_of(meta) ? slices.from : slices.to;
 }
 
-/* Fills in the page that the request asks for. Returns why this client cannot read it, or NULL. */
-static const char *page_of(const struct dfs_meta *meta, const struct meta_peer *peer,
-                           const struct meta_version *version, const struct dfs_m_get_open *body,
-                           struct dfs_m_get_plan *plan, meta_block_no *ret_blocks)
-{
-    if (meta_version_is_sliced(version) && peer->version >= DFS_SINCE_EXTENTS) {
-        page_of_slices(meta, version, body, plan, ret_blocks);
-        return NULL;
-    }
-    if (body->offset == 0 && body->first_block > plan->blocks)
-        return "the requested block is beyond the end of the file";
-    page_of_blocks(meta, version, body, plan, ret_blocks);
-    return meta_legacy_plan(meta, version, plan);
-}
-
 struct meta_intent meta_intent_get_open(struct dfs_m_get_open *body)
 {
     return (struct meta_intent){
@@ -234,18 +210,19 @@ struct meta_result meta_on_get_open(struct dfs_meta *meta, struct meta_request *
     if ((version->file.flags & META_FILE_LINK) != 0)
         return meta_status(DFS_BAD_REQUEST, "this is a symbolic link; request its target instead");
     meta_version_note_shown(meta->ns, version);
-    /* A client sends the first encoding also before it knows the server's version. */
-    struct dfs_m_get_plan plan = {.is_extended = body->is_extended || request->peer->version >= DFS_SINCE_NEGOTIATION,
+    struct dfs_m_get_plan plan = {.is_extended = true,
                                   .file = version->file.id,
                                   .size_bytes = version->size_bytes,
                                   .blocks = meta_version_blocks(meta, version),
                                   .digest = version->digest,
                                   .slices = slices};
-    const char *words = page_of(meta, request->peer, version, body, &plan, blocks);
 
-    /* Released mounts log the reason for an IO error, but turn BAD_REQUEST into a silent EINVAL. */
-    if (words != NULL)
-        return meta_status(meta_version_is_sliced(version) ? DFS_IO : DFS_BAD_REQUEST, words);
+    if (meta_version_is_sliced(version))
+        page_of_slices(meta, version, body, &plan, blocks);
+    else if (body->offset != 0 || body->first_block <= plan.blocks)
+        page_of_blocks(meta, version, body, &plan, blocks);
+    else
+        return meta_status(DFS_BAD_REQUEST, "the requested block is beyond the end of the file");
     plan.is_partial = !meta_nodes_have_reported(meta);
     if (plan.is_partial != 0 && must_wait(meta, request->peer, request->id, blocks, plan.plan_count))
         return META_ANSWERED;
@@ -261,7 +238,7 @@ struct meta_result meta_on_get_open(struct dfs_meta *meta, struct meta_request *
         meta_item_of_version(meta, request->peer, version, meta_claims_name(meta, request->peer, "r", version),
                              &plan.item);
     else
-        meta_seen_describe(meta, &seen, &plan.item, &(struct dfs_w_state){0}, &(struct dfs_w_past){0});
+        meta_seen_describe(meta, request->peer, &seen, &plan.item, &(struct dfs_w_state){0}, &(struct dfs_w_past){0});
     plan.version = plan.item.version;
     return meta_answer(meta, request, &plan);
 }

@@ -133,7 +133,6 @@ static struct meta_dates dates_of(const struct dfs_meta *meta, const struct meta
         .body = commit->body,
         .previous = previous != NULL && !meta_version_is_reserved(previous) ? previous : NULL,
         .reserved = previous != NULL && meta_version_is_reserved(previous) ? previous : NULL,
-        .protocol = commit->peer->version,
         .now = meta->wall,
         .seen_until = meta_readers_until(meta, meta_peer_name_of(commit->peer), upload->session, path)});
 }
@@ -371,9 +370,5 @@ uint64_t meta_publish(struct dfs_meta *meta, const struct meta_upload *upload, c
                                                                           meta_version_is_public(commit->previous)});
     if (upload->entry == 0 && version != NULL)
         version->marks |= META_VERSION_SEEN; /* by its writer */
-    if (upload->folder != 0 && commit->peer->version < DFS_SINCE_SESSIONS) {
-        meta->clients->old_mount_at = meta->now;
-        memcpy(meta->clients->old_mount_user, commit->peer->claims.subject, sizeof meta->clients->old_mount_user);
-    }
     return file.version;
 }

@@ -15,15 +15,9 @@
 
 const struct meta_excluded meta_excluded_none = {.count = 0};
 
-/* The flags of a grant that a program of this version would refuse. */
-static uint32_t flags_unknown(uint32_t version)
+uint32_t meta_grant_seal_flags(bool is_sealed)
 {
-    return version < DFS_SINCE_SEALING ? DFS_GRANT_SEALED | DFS_GRANT_CHECKED : 0;
-}
-
-uint32_t meta_grant_seal_flags(const struct meta_peer *client, bool is_sealed)
-{
-    return is_sealed ? (DFS_GRANT_SEALED | DFS_GRANT_CHECKED) & ~flags_unknown(client->version) : 0;
+    return is_sealed ? DFS_GRANT_SEALED | DFS_GRANT_CHECKED : 0;
 }
 
 uint32_t meta_grant_make(struct dfs_meta *meta, struct dfs_w_grant *ret_grant, const struct dfs_block_id *block,
@@ -42,8 +36,6 @@ uint32_t meta_grant_make(struct dfs_meta *meta, struct dfs_w_grant *ret_grant, c
 
     DFS_ASSERT(nodes_count <= DFS_REPLICAS_MAX && grant.replicas != NULL);
     memcpy(grant.bearer, bearer, sizeof grant.bearer);
-    for (uint32_t i = 0; i < nodes_count; i++)
-        grant.operation &= (uint8_t)~flags_unknown(meta_node_at(meta, nodes[i])->version);
     for (uint32_t i = 0; i < nodes_count; i++) {
         struct dfs_mac *mac = meta_nodes_grant_mac(meta, nodes[i]);
         const bool present = meta_nodes_replica(meta, nodes[i], &grant.replicas[grant.replicas_count]) && mac != NULL;
@@ -199,23 +191,20 @@ enum dfs_status meta_upload_place(struct dfs_meta *meta, struct meta_upload *upl
     return DFS_OK;
 }
 
-static void upload_grant(struct dfs_meta *meta, const struct meta_peer *client, const struct meta_upload *upload,
-                         uint32_t index, struct dfs_w_grant *ret_grant)
+static void upload_grant(struct dfs_meta *meta, const struct meta_upload *upload, uint32_t index,
+                         struct dfs_w_grant *ret_grant)
 {
     const struct meta_placed_block *placed = &upload->placed[index];
     const struct meta_placed_copy *copies = meta_upload_copies(upload, index);
     const struct dfs_block_id id = {.file = upload->file, .index = index, .generation = placed->generation};
     uint16_t nodes[DFS_REPLICAS_MAX];
-    bool answers_early = upload->answers_early;
 
     DFS_ASSERT(index < upload->placed_count && placed->generation != 0);
-    for (uint32_t i = 0; i < placed->copies_count; i++) {
+    for (uint32_t i = 0; i < placed->copies_count; i++)
         nodes[i] = copies[i].node;
-        answers_early = answers_early && meta_node_at(meta, nodes[i])->version >= DFS_SINCE_EARLY_RECEIPTS;
-    }
     (void)meta_grant_make(meta, ret_grant, &id, meta_upload_length(upload, index),
-                          (answers_early ? DFS_GRANT_WRITE_QUORUM : DFS_GRANT_WRITE) |
-                              meta_grant_seal_flags(client, upload->secret != 0),
+                          (upload->ack == DFS_ACK_QUORUM ? DFS_GRANT_WRITE_QUORUM : DFS_GRANT_WRITE) |
+                              meta_grant_seal_flags(upload->secret != 0),
                           upload->bearer, nodes, placed->copies_count);
 }
 
@@ -233,10 +222,11 @@ static void tag_keys_add(struct dfs_meta *meta, const struct dfs_w_grant *grant,
     }
 }
 
-struct dfs_m_put_placed meta_upload_grants(struct dfs_meta *meta, const struct meta_peer *client,
-                                           const struct meta_upload *upload, uint32_t first, uint32_t count)
+struct dfs_m_put_placed meta_upload_grants(struct dfs_meta *meta, const struct meta_upload *upload, uint32_t first,
+                                           uint32_t count)
 {
     struct dfs_m_put_placed page = {
+        .is_extended = true,
         .first = first,
         .grants = dfs_arena_take(&meta->scratch, count, sizeof *page.grants),
         .grants_count = count,
@@ -244,10 +234,9 @@ struct dfs_m_put_placed meta_upload_grants(struct dfs_meta *meta, const struct m
 
     DFS_ASSERT(page.grants != NULL && page.tag_keys != NULL);
     for (uint32_t i = 0; i < count; i++) {
-        upload_grant(meta, client, upload, first + i, &page.grants[i]);
+        upload_grant(meta, upload, first + i, &page.grants[i]);
         if (dfs_grant_is_checked(&page.grants[i]))
             tag_keys_add(meta, &page.grants[i], &page);
     }
-    page.is_extended = page.tag_keys_count > 0;
     return page;
 }

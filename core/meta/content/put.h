@@ -10,7 +10,7 @@
 #include "core/meta/state/uploads.h"
 
 /* DFS_GRANT_SEALED and DFS_GRANT_CHECKED for a block, as far as this client knows them. */
-uint32_t meta_grant_seal_flags(const struct meta_peer *client, bool is_sealed);
+uint32_t meta_grant_seal_flags(bool is_sealed);
 
 /* Fills a grant for the servers that are members, with a tag for each; replicas from the scratch arena. Returns how many. `operation`: of enum
  * dfs_grant_operation, with meta_grant_seal_flags. */
@@ -50,8 +50,8 @@ enum dfs_status meta_upload_place(struct dfs_meta *meta, struct meta_upload *upl
 extern const struct meta_excluded meta_excluded_none;
 
 /* The grants of placed blocks, with the keys of their tags; the lists are in the scratch arena. */
-struct dfs_m_put_placed meta_upload_grants(struct dfs_meta *meta, const struct meta_peer *client,
-                                           const struct meta_upload *upload, uint32_t first, uint32_t count);
+struct dfs_m_put_placed meta_upload_grants(struct dfs_meta *meta, const struct meta_upload *upload, uint32_t first,
+                                           uint32_t count);
 
 /* Blocks a page may carry. */
 static inline uint32_t meta_page_of(const struct dfs_meta *meta)

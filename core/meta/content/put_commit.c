@@ -45,7 +45,6 @@
 struct asker {
     struct meta_peer *peer;
     struct meta_request *request;
-    bool is_extended;
     bool is_edit;
     bool may_lack_replicas; /* the file may have been committed with fewer than its `ack` needs */
 };
@@ -78,14 +77,14 @@ static bool may_be_lost(const struct dfs_meta *meta, const struct meta_version *
            done->replicas_durable == 0 && meta_numbers_may_tell(meta, done->version);
 }
 
-/* Fills in the item. The reply has the encoding of the request. */
+/* Fills in the item. */
 static void done_send(struct dfs_meta *meta, const struct asker *asker, struct dfs_m_put_done *done)
 {
     const struct meta_version *version = meta_namespace_file(meta->ns, &done->file);
     void (*reply)(struct dfs_meta *, struct meta_peer *, uint32_t, uint32_t, const void *) =
         may_be_lost(meta, version, done) ? meta_reply_written : meta_reply;
 
-    done->is_extended = asker->is_extended;
+    done->is_extended = true;
     if (done->status == DFS_OK && meta->records->buckets.count > 0)
         done->object_version =
             dfs_object_id_parse(meta_property_value(meta, version, dfs_text_of(DFS_PROPERTY_VERSION)));
@@ -185,7 +184,7 @@ static void note_answers(struct dfs_meta *meta, const struct meta_upload *upload
     const struct meta_placed_copy *copies;
     bool is_late;
 
-    if (blocks != 1 || !upload->answers_early ||
+    if (blocks != 1 || upload->ack != DFS_ACK_QUORUM ||
         !meta_lateness_judge(meta->nodes->late_blocks,
                              dfs_placement_hash(&upload->file, 0, upload->placed[0].generation), meta->fair, &is_late))
         return;
@@ -275,7 +274,7 @@ static enum dfs_status path_follow(const struct dfs_meta *meta, struct meta_uplo
 #define FIRST_COMMIT_MS 6000
 #define FIRST_COMMIT_POLL_NS (20 * DFS_MILLISECONDS)
 
-/* Older mounts and libdfs cannot see a reserved file. If one of their appends got EXISTS now, they would conclude that
+/* libdfs cannot see a reserved file. If one of its appends got EXISTS now, it would conclude that
  * the file was removed since, and replace the first commit of the mount that reserved it. */
 static bool awaits_first_commit(const struct dfs_meta *meta, const struct meta_upload *upload)
 {
@@ -565,9 +564,8 @@ struct meta_result meta_on_put_commit(struct dfs_meta *meta, struct meta_request
     take(meta,
          &(struct asker){.peer = request->peer,
                          .request = request,
-                         .is_extended = body->is_extended,
                          .is_edit = body->edit.kind != DFS_EDIT_NONE,
-                         .may_lack_replicas = body->once != 0 || request->peer->version < DFS_SINCE_RESUMPTION},
+                         .may_lack_replicas = body->once != 0},
          body);
     return META_ANSWERED;
 }

@@ -55,7 +55,7 @@ static uint32_t first_placed(const struct dfs_meta *meta, const struct meta_uplo
 static void plan_send(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct meta_upload *upload,
                       bool is_spare)
 {
-    const struct dfs_m_put_placed placed = meta_upload_grants(meta, peer, upload, 0, first_placed(meta, upload));
+    const struct dfs_m_put_placed placed = meta_upload_grants(meta, upload, 0, first_placed(meta, upload));
     struct dfs_m_put_plan plan = {
         .is_extended = upload->secret != 0,
         .file = upload->file,
@@ -63,7 +63,7 @@ static void plan_send(struct dfs_meta *meta, struct meta_peer *peer, uint32_t re
         .lease_ns = meta->config.upload_lease_ns,
         .block_size_bytes = upload->block_size_bytes,
         .blocks = upload->blocks,
-        .ack = meta_ack_on_wire(upload->ack, peer->version),
+        .ack = upload->ack,
         .durability = upload->durability,
         .copies_wanted = upload->copies_wanted,
         .grants = placed.grants,
@@ -168,24 +168,23 @@ static bool goes_on(const struct dfs_m_put_open *body)
     return !dfs_id_is_zero(&body->file);
 }
 
-static uint8_t ack_for(const struct dfs_meta *meta, const struct meta_peer *peer, const struct dfs_m_put_open *body)
+static uint8_t ack_for(const struct dfs_meta *meta, const struct dfs_m_put_open *body)
 {
     const uint8_t setting = (uint8_t)meta->config.ack;
 
     /* Clients compact with "all". A host may be down for days, and random writes would fill the other disks. */
     if (setting == DFS_ACK_AVAILABLE && meta_is_compaction(body))
         return setting;
-    /* An older client repeats the value of its last plan when it resumes or restarts an upload. */
-    return body->ack == DFS_ACK_DEFAULT || body->ack == meta_ack_on_wire(setting, peer->version) ? setting : body->ack;
+    return body->ack == DFS_ACK_DEFAULT ? setting : body->ack;
 }
 
 /* The data secret of the upload; 0: it is not sealed. */
-static uint32_t secret_for(const struct dfs_meta *meta, const struct meta_peer *peer, const struct dfs_m_put_open *body,
+static uint32_t secret_for(const struct dfs_meta *meta, const struct dfs_m_put_open *body,
                            struct meta_protection protection)
 {
     if (goes_on(body))
         return body->secret;
-    return protection.is_sealed && peer->version >= DFS_SINCE_SEALING ? meta_seal_shared(meta) : 0;
+    return protection.is_sealed ? meta_seal_shared(meta) : 0;
 }
 
 /* OK or INTERNAL. */
@@ -281,12 +280,6 @@ static void set_target(struct dfs_meta *meta, struct meta_upload *upload, const 
         meta_turn_note_upload(meta, upload);
 }
 
-/* A plain upload of an older client, which cannot mean to change other names. */
-static bool knows_no_links(const struct meta_peer *peer, const struct dfs_m_put_open *body)
-{
-    return peer->version < DFS_SINCE_HARD_LINKS && body->in_folder == 0 && body->composed == 0 && body->is_patch == 0;
-}
-
 static struct meta_upload *upload_new(struct dfs_meta *meta, const struct meta_peer *peer,
                                       const struct dfs_m_put_open *body, const struct dfs_id *file,
                                       struct meta_protection protection)
@@ -296,21 +289,19 @@ static struct meta_upload *upload_new(struct dfs_meta *meta, const struct meta_p
     upload->file = *file;
     upload->operation = body->operation;
     memcpy(upload->bearer, peer->link.peer.fingerprint, sizeof upload->bearer);
-    upload->ack = ack_for(meta, peer, body);
+    upload->ack = ack_for(meta, body);
     upload->durability = durability_for(meta, body);
     upload->copies_wanted = protection.copies;
     upload->is_fast = meta_path_is_fast(meta, body->path);
     upload->file_copies = protection.copies_wanted;
-    upload->answers_early = upload->ack == DFS_ACK_QUORUM && peer->version >= DFS_SINCE_EARLY_RECEIPTS;
     upload->is_new_inode = body->at == 0 && (body->separates_links == DFS_SEPARATES_ALL || body->is_object != 0);
-    upload->separates_links =
-        body->at == 0 && (body->separates_links != 0 || body->is_object != 0 || knows_no_links(peer, body));
+    upload->separates_links = body->at == 0 && (body->separates_links != 0 || body->is_object != 0);
     upload->fills_reservation = body->fills_reservation != 0;
     upload->resumed = !dfs_id_is_zero(&body->file);
     upload->placed_before = upload->resumed ? body->placed : 0;
     /* Blocks of a resumed upload may be days old. What their receipts say is compared with what data servers have. */
     upload->key_oldest = upload->resumed ? 1 : meta_nodes_key_oldest(meta);
-    upload->secret = secret_for(meta, peer, body, protection);
+    upload->secret = secret_for(meta, body, protection);
     set_target(meta, upload, body);
     meta_uploads_add(meta->uploads, upload, meta->fair, meta->config.upload_lease_ns);
     meta_upload_heard(meta, upload, peer);
@@ -344,10 +335,9 @@ static bool has_room(const struct dfs_meta *meta, const struct dfs_m_put_open *b
 }
 
 /* Why this cannot be begun, or OK. */
-static enum dfs_status refusal(const struct dfs_meta *meta, const struct meta_peer *peer,
-                               const struct dfs_m_put_open *body, const char **ret_words)
+static enum dfs_status refusal(const struct dfs_meta *meta, const struct dfs_m_put_open *body, const char **ret_words)
 {
-    const uint8_t ack = ack_for(meta, peer, body);
+    const uint8_t ack = ack_for(meta, body);
     const uint64_t size_max = (uint64_t)DFS_BLOCKS_PER_FILE_MAX * meta->config.block_max_bytes;
 
     *ret_words = NULL;
@@ -394,7 +384,7 @@ static enum dfs_status refusal_to_go_on(struct dfs_meta *meta, const struct meta
         *ret_words = "cannot resume this upload: it has ended, or its blocks were deleted; repeat the upload";
         return DFS_UPLOAD_LOST;
     }
-    status = refusal(meta, peer, body, ret_words);
+    status = refusal(meta, body, ret_words);
     if (status != DFS_OK && !may_pass(status))
         meta_outcome_refused(meta, &body->file, status, 0);
     return status;
@@ -408,11 +398,11 @@ static bool spare_suits(const struct dfs_meta *meta, const struct meta_peer *pee
 
     return memcmp(spare->bearer, peer->link.peer.fingerprint, sizeof spare->bearer) == 0 &&
            spare->session == body->session && size_said(body) <= spare->size_bytes &&
-           spare->ack == ack_for(meta, peer, body) && spare->durability == durability_for(meta, body) &&
+           spare->ack == ack_for(meta, body) && spare->durability == durability_for(meta, body) &&
            spare->copies_wanted == protection.copies_wanted &&
            (spare->ack != DFS_ACK_AVAILABLE ||
             spare->placed[0].copies_count >= meta_ack_needed(meta, spare->ack, spare->copies_wanted, NULL)) &&
-           spare->secret == secret_for(meta, peer, body, protection) &&
+           spare->secret == secret_for(meta, body, protection) &&
            may_have_key(meta, peer, body, spare->secret, &spare->file);
 }
 
@@ -426,7 +416,7 @@ static void use_spare(struct dfs_meta *meta, struct meta_peer *peer, uint32_t re
         meta_reply_status(meta, peer, request, DFS_UPLOAD_LOST, NULL);
         return;
     }
-    enum dfs_status status = refusal(meta, peer, body, &words);
+    enum dfs_status status = refusal(meta, body, &words);
 
     if (status == DFS_OK) {
         set_target(meta, spare, body);
@@ -499,15 +489,12 @@ struct meta_result meta_on_put_open(struct dfs_meta *meta, struct meta_request *
     }
     if (body->precondition == DFS_IF_ABSENT && meta_no_changes_now(meta) == NULL)
         (void)meta_reservations_reclaim(meta, body->path, body->session);
-    status = goes_on(body) ? refusal_to_go_on(meta, request->peer, body, &words)
-                           : refusal(meta, request->peer, body, &words);
+    status = goes_on(body) ? refusal_to_go_on(meta, request->peer, body, &words) : refusal(meta, body, &words);
     if (status != DFS_OK)
         return meta_status(status, words);
-    const struct meta_protection protection =
-        meta_protection_for(meta, request->peer, body, ack_for(meta, request->peer, body));
+    const struct meta_protection protection = meta_protection_for(meta, request->peer, body, ack_for(meta, body));
 
-    status =
-        file_id_choose(meta, request->peer, body, secret_for(meta, request->peer, body, protection), &file, &words);
+    status = file_id_choose(meta, request->peer, body, secret_for(meta, body, protection), &file, &words);
     if (status != DFS_OK)
         return meta_status(status, words);
     upload = upload_new(meta, request->peer, body, &file, protection);

@@ -12,7 +12,7 @@
 static void placed_send(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request,
                         const struct meta_upload *upload, uint32_t first, uint32_t count)
 {
-    const struct dfs_m_put_placed placed = meta_upload_grants(meta, peer, upload, first, count);
+    const struct dfs_m_put_placed placed = meta_upload_grants(meta, upload, first, count);
 
     /* As the plan, it is not held for the journal. */
     meta_send(meta, peer, request, DFS_MSG_PUT_PLACED, &placed);

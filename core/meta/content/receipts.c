@@ -202,7 +202,7 @@ static void copy_enter(struct dfs_meta *meta, meta_block_no number, const struct
 static bool copy_is_awaited(const struct dfs_meta *meta, const struct meta_upload *upload,
                             const struct meta_placed_copy *copy)
 {
-    return upload->answers_early && copy->flags == 0 && meta_nodes_serves(meta, copy->node) &&
+    return upload->ack == DFS_ACK_QUORUM && copy->flags == 0 && meta_nodes_serves(meta, copy->node) &&
            !meta_nodes_is_drained(meta, copy->node);
 }
 

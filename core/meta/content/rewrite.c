@@ -28,9 +28,9 @@ static const struct meta_version *rewritten(const struct dfs_meta *meta, const s
     if (named != NULL && named->path != 0 && meta_version_is_regular(named) &&
         (meta_claims_cover(meta, peer, 'r', named) || meta_claims_cover(meta, peer, 'w', named)))
         return named;
-    /* Any commit of an older client's open file may be a rewrite. Without a session, the version may have expired. */
-    if (peer->version >= DFS_SINCE_REWRITES && dfs_id_is_zero(&body->rewrites) && !meta_is_compaction(body) &&
-        body->composed == 0 && body->precondition != DFS_IF_VERSION)
+    /* Without a session, the version may have expired. */
+    if (dfs_id_is_zero(&body->rewrites) && !meta_is_compaction(body) && body->composed == 0 &&
+        body->precondition != DFS_IF_VERSION)
         return NULL;
     if (body->at != 0)
         return meta_namespace_entry(meta->ns, body->at);

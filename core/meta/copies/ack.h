@@ -14,12 +14,6 @@
 /* The cluster's setting, but ALL instead of QUORUM: it leaves out no server that is present. */
 uint8_t meta_ack_full(const struct dfs_meta *meta);
 
-/* The value to send to a peer with this protocol version. */
-static inline uint8_t meta_ack_on_wire(uint8_t ack, uint16_t version)
-{
-    return ack == DFS_ACK_AVAILABLE && version < DFS_SINCE_ACK_AVAILABLE ? DFS_ACK_QUORUM : ack;
-}
-
 /* The fewest replicas that `ack` ever accepts. */
 static inline uint32_t meta_ack_least(uint8_t ack, uint32_t wanted)
 {

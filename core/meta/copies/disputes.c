@@ -91,8 +91,7 @@ bool meta_dispute_is_incomplete(const struct dfs_meta *meta, const struct meta_d
         const struct meta_copy *copy = meta_blockmap_copy(meta->map, no);
 
         if (meta_copy_is_comparable(copy) && claim_of(dispute, copy->node) == NULL &&
-            (meta_room_rights(&meta->nodes->rooms, copy->node) & META_RIGHT_SOURCE) != 0 &&
-            meta_node_at(meta, copy->node)->version >= DFS_SINCE_DIGESTS)
+            (meta_room_rights(&meta->nodes->rooms, copy->node) & META_RIGHT_SOURCE) != 0)
             return dispute->count < DFS_HOLDERS_MAX;
     }
     return false;

@@ -70,7 +70,7 @@ enum meta_drained meta_drained_state(const struct dfs_meta *meta, const struct m
     if (!is_drained(node) || !meta_copy_is_comparable(copy) || copy->drained == META_DRAINED_COMPARED ||
         copy->drained == META_DRAINED_UNIQUE)
         return META_DRAINED_COMPARED;
-    if (node->state == DFS_NODE_MAINTENANCE || node->version < DFS_SINCE_DIGESTS)
+    if (node->state == DFS_NODE_MAINTENANCE || !meta_node_has_joined(node))
         return META_DRAINED_INCOMPARABLE;
     return (enum meta_drained)copy->drained;
 }

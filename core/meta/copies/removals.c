@@ -200,9 +200,7 @@ static void send_batch(struct dfs_meta *meta, struct meta_node *node)
 {
     struct dfs_w_removal blocks[DFS_REMOVE_PAGE_MAX];
     /* An order grows old: the data server refuses what is left of it when it has sent two heartbeats more. */
-    struct dfs_m_remove_block message = {.is_extended = node->control.peer->version >= DFS_SINCE_POSITIONS,
-                                         .heartbeat = node->member.sequence,
-                                         .blocks = blocks};
+    struct dfs_m_remove_block message = {.is_extended = true, .heartbeat = node->member.sequence, .blocks = blocks};
 
     DFS_ASSERT(dfs_list_empty(&node->removals->sent) && node->removals->sent_count == 0);
     /* The work of one step is bounded, whether they hold or not. */

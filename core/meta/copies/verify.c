@@ -107,7 +107,7 @@ bool meta_verify_ask(struct dfs_meta *meta, struct meta_node *node, meta_block_n
 
     if (verify == NULL)
         return false;
-    verify->has_digest = depth != META_VERIFY_CHECKSUM && node->version >= DFS_SINCE_DIGESTS;
+    verify->has_digest = depth != META_VERIFY_CHECKSUM;
     message.is_extended = verify->has_digest;
     message.is_uncached = depth == META_VERIFY_UNCACHED;
     message.block = meta_block_to_wire(&verify->block);

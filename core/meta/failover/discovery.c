@@ -109,7 +109,7 @@ void meta_discovery_send(const struct dfs_meta *meta, struct meta_peer *peer)
     const bool is_known_empty =
         meta_is_serving(meta) && meta_lead_is_alone(meta->lead) && !meta->discovery->has_changed;
 
-    if (peer->version >= DFS_SINCE_DISCOVERY && !is_known_empty)
+    if (!is_known_empty)
         send_map(meta, peer);
 }
 
@@ -201,7 +201,7 @@ void meta_discovery_step(struct dfs_meta *meta)
     {
         struct meta_peer *peer = dfs_container_of(at, struct meta_peer, all);
 
-        if (peer->version >= DFS_SINCE_DISCOVERY)
+        if (peer->version != 0)
             send_map(meta, peer);
     }
 }

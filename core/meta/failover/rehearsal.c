@@ -3,15 +3,12 @@
 #include "core/base/mem.h"
 #include "core/meta/persist/presence.h"
 #include "core/meta/server/conn.h"
-#include "core/wire/version.h"
 
 #define AIM_EVERY_NS (500 * DFS_MILLISECONDS)
 
 void meta_rehearsal_init(struct dfs_meta *meta)
 {
     meta->rehearsal = dfs_alloc_zero(sizeof *meta->rehearsal);
-    meta->rehearsal->is_enabled =
-        dfs_version_capped(DFS_SINCE_REHEARSALS, meta->config.protocol_cap) >= DFS_SINCE_REHEARSALS;
 }
 
 void meta_rehearsal_close(struct dfs_meta *meta)
@@ -43,10 +40,7 @@ const struct dfs_reach *meta_rehearsal_reach(const struct dfs_meta *meta, const 
 
 static void add_target(struct dfs_meta *meta, const struct meta_server *server)
 {
-    const struct dfs_probe_target target = {.addr = server->told.addr,
-                                            .role = DFS_ROLE_META,
-                                            .node = server->id,
-                                            .echoes = server->told.echoes && meta->rehearsal->is_enabled};
+    const struct dfs_probe_target target = {.addr = server->told.addr, .role = DFS_ROLE_META, .node = server->id};
     const int slot = meta_rehearsal_slot(meta, &(struct dfs_id){{0}});
 
     DFS_ASSERT(slot >= 0);
@@ -78,8 +72,8 @@ static void aim_at_auths(struct dfs_meta *meta)
     const struct dfs_meta_config *config = &meta->config;
 
     for (uint32_t i = 0; i < DFS_METADATA_MAX; i++) {
-        const struct dfs_probe_target target = {
-            .addr = i == 0 ? config->auth : config->auth_others.at[i - 1].addr, .role = DFS_ROLE_AUTH, .echoes = true};
+        const struct dfs_probe_target target = {.addr = i == 0 ? config->auth : config->auth_others.at[i - 1].addr,
+                                                .role = DFS_ROLE_AUTH};
 
         dfs_probe_aim(&meta->rehearsal->auths[i], i <= config->auth_others.count ? &target : NULL, meta->fair);
     }
@@ -121,15 +115,14 @@ dfs_time_ns meta_rehearsal_step(struct dfs_meta *meta)
 {
     struct meta_rehearsal *rehearsal = meta->rehearsal;
 
-    if (!meta_is_serving(meta) && (meta->phase != META_FOLLOWING || !meta->rehearsal->is_enabled))
+    if (!meta_is_serving(meta) && meta->phase != META_FOLLOWING)
         return DFS_NEVER;
     if (meta->fair < rehearsal->aim_at && meta->fair < rehearsal->due)
         return meta_mono(meta, rehearsal->due);
     rehearsal->aim_at = meta->fair + AIM_EVERY_NS;
     rehearsal->due = DFS_NEVER;
     aim_at_metas(meta);
-    if (meta->rehearsal->is_enabled)
-        aim_at_auths(meta);
+    aim_at_auths(meta);
     for (uint32_t i = 0; i < DFS_METADATA_MAX; i++) {
         step_probe(meta, &rehearsal->metas[i].probe);
         step_probe(meta, &rehearsal->auths[i]);

@@ -20,7 +20,6 @@ struct meta_rehearsal {
     struct meta_rejoin *rejoins;              /* by data server; members/rejoin.h */
     uint32_t rejoins_count;
     struct dfs_obstacle result; /* for its report: meta_rehearsal_local, or a path that fails */
-    bool is_enabled;            /* false only in the simulator, for an older release */
 };
 
 void meta_rehearsal_init(struct dfs_meta *meta);

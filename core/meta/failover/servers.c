@@ -93,7 +93,7 @@ static void tell(struct dfs_meta *meta)
                                .wall_s = meta->wall / DFS_SECONDS,
                                .missing_key = meta->config.host.missing_key,
                                .unreached_member = meta->config.host.unreached_member,
-                               .echoes = meta->rehearsal->is_enabled,
+                               .echoes = true,
                                .obstacle = obstacle.kind,
                                .obstacle_words = dfs_text_of(obstacle.words),
                                .position = meta_tail_position(meta->journal)};

@@ -1,5 +1,6 @@
 #include "core/meta/failover/upgrade.h"
 
+#include "core/env/marks.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/earlier.h"
 
@@ -33,6 +34,7 @@ void meta_upgrade_step(struct dfs_meta *meta)
 {
     if (!meta_earlier_is_pending(meta) || meta->servers->hearings == 0 || meta_upgrade_awaited(meta) != NULL)
         return;
+    DFS_MARK(&meta->env, UPGRADE_COMPLETED);
     meta_append_group(meta);
     meta_earlier_finish(meta);
     dfs_trace_note(&meta->env, DFS_OK, "all metadata servers are upgraded, so ACLs and journal format 9 have begun");

@@ -52,7 +52,7 @@ static bool is_settled(const struct meta_node *node)
 
 static bool can_probe(const struct meta_node *from, const struct meta_node *to)
 {
-    return from != to && is_settled(from) && is_settled(to) && from->control.version >= DFS_SINCE_PROBES;
+    return from != to && is_settled(from) && is_settled(to) && meta_node_has_joined(from);
 }
 
 /* A heartbeat of `from` starts it. false: it cannot be done. */

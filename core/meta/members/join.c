@@ -21,8 +21,6 @@
 #include "core/meta/persist/space.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
-#include "core/wire/release.h"
-#include "core/wire/version.h"
 #include "core/meta/copies/packing.h"
 #include "core/meta/persist/apply.h"
 
@@ -61,7 +59,7 @@ static uint64_t replaced_at(const struct dfs_meta *meta, const struct meta_node 
                : 0;
 }
 
-/* Checks the identity in the peer's certificate, the cluster, the protocol version and the journal. */
+/* Checks the identity in the peer's certificate, the cluster and the journal. */
 static bool is_welcome(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, const struct dfs_m_join *join)
 {
     const struct dfs_peer *proved = &peer->link.peer;
@@ -75,9 +73,8 @@ static bool is_welcome(struct dfs_meta *meta, struct meta_peer *peer, uint32_t r
         refuse(meta, peer, request, DFS_WRONG_CLUSTER, NULL);
         return false;
     }
-    if (peer->version == 0 || dfs_id_is_zero(&join->boot)) {
-        refuse(meta, peer, request, DFS_BAD_REQUEST,
-               "the metadata server and this data server have no protocol version in common; upgrade the older one");
+    if (dfs_id_is_zero(&join->boot)) {
+        refuse(meta, peer, request, DFS_BAD_REQUEST, "the join request does not identify the process");
         return false;
     }
     if (!meta_following_admit(meta, join)) {
@@ -150,9 +147,7 @@ static void send_joined(struct dfs_meta *meta, const struct meta_after *after)
     peer->heard_at = meta->fair; /* its silence counts from here on: until now it waited for metadata */
     joined.version = peer->version;
     joined.is_early = node->is_early;
-    joined.is_extended = peer->version >= DFS_SINCE_NEGOTIATION;
-    if (!joined.is_extended) /* that data server compares the position with the one that it has seen */
-        joined.journal = meta_journal_position(meta->journal);
+    joined.is_extended = true;
     meta_discovery_send(meta, peer);
     meta_send(meta, peer, (uint32_t)after->words[3], DFS_MSG_JOINED, &joined);
     meta_packing_tell(meta, node);
@@ -207,7 +202,7 @@ static void admit(struct dfs_meta *meta, struct meta_node *node, struct meta_pee
     meta_room_class_set(&meta->nodes->rooms, node->index, join->is_fast != 0);
     meta_member_begin(meta, node, peer, record.incarnation);
     node->version = peer->version;
-    node->release = dfs_release_of_peer(join->release, peer->version);
+    node->release = join->release;
     node->has_past = join->journal_seen > 0;
     node->store_away = join->store_lost != 0;
     meta_member_space(meta, node, join->capacity_bytes, join->free_bytes);
@@ -219,7 +214,6 @@ void meta_on_join(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reques
 {
     struct meta_node *node;
 
-    peer->version = dfs_version_capped(dfs_version_of_join(join), meta->config.protocol_cap);
     if (!is_welcome(meta, peer, request, join))
         return;
     if (meta->journal->blocked) { /* JOINED could not leave, and each attempt would add to what waits for the disk */

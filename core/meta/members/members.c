@@ -285,8 +285,7 @@ void meta_member_begin(struct dfs_meta *meta, struct meta_node *node, struct met
     node->inventory = dfs_alloc_zero(sizeof *node->inventory);
     node->counts = before == DFS_NODE_JOINING ? node->counts : before != DFS_NODE_EVICTED;
     node->counts_until = meta->fair + META_JOINING_INTERVALS * meta->config.heartbeat_interval_ns;
-    node->is_early = node->expected && peer->version >= DFS_SINCE_EARLY_SERVICE &&
-                     meta_blockmap_node_first(meta->map, node->index) == 0;
+    node->is_early = node->expected && meta_blockmap_node_first(meta->map, node->index) == 0;
     node->control.rejoin_asked = false;
     node->control.rejoin_since = 0;
     node->report.applied = 0;

@@ -80,11 +80,8 @@ static void order_if_due(struct dfs_meta *meta, const struct meta_node *node, in
                               .due = meta->fair + FIRST_NS + node->index * SPACING_NS};
     if (meta->fair < path->due)
         return;
-    const struct dfs_m_probe order = {.node = target->node,
-                                      .addr = target->addr,
-                                      .serial = meta->fair,
-                                      .is_standby = true,
-                                      .echoes = target->echoes && node->control.version >= DFS_SINCE_REHEARSALS};
+    const struct dfs_m_probe order = {
+        .node = target->node, .addr = target->addr, .serial = meta->fair, .is_standby = true, .echoes = true};
 
     /* Heartbeats arrive but results do not, as when the control connection is stuck behind a large message. */
     if (path->sent_at != 0 && slot == LEADER_SLOT)
@@ -101,15 +98,14 @@ static bool takes_orders(const struct meta_node *node)
 
 static bool probes_standbys(const struct meta_node *node)
 {
-    return takes_orders(node) && node->control.version >= DFS_SINCE_PROBES && node->state != DFS_NODE_JOINING;
+    return takes_orders(node) && node->state != DFS_NODE_JOINING;
 }
 
 void meta_rejoin_on_heartbeat(struct dfs_meta *meta, const struct meta_node *node)
 {
     if (!takes_orders(node))
         return;
-    if (node->control.version >= DFS_SINCE_REHEARSALS)
-        order_if_due(meta, node, LEADER_SLOT, &(struct dfs_probe_target){.node = meta->config.node, .echoes = true});
+    order_if_due(meta, node, LEADER_SLOT, &(struct dfs_probe_target){.node = meta->config.node});
     if (meta->servers->count < 2 || !probes_standbys(node))
         return;
     for (int slot = 0; slot < LEADER_SLOT; slot++) {

@@ -237,7 +237,7 @@ struct meta_result meta_on_read_folder(struct dfs_meta *meta, struct meta_reques
     page.items = dfs_arena_take(&meta->scratch, (size_t)most + 1, sizeof *page.items);
     page.states = dfs_arena_take(&meta->scratch, (size_t)most + 1, sizeof *page.states);
     DFS_ASSERT(page.items != NULL && page.states != NULL);
-    if (body->session == 0 && request->peer->version >= DFS_SINCE_OBJECTS) {
+    if (body->session == 0) {
         page.implied = dfs_arena_take(&meta->scratch, most, sizeof *page.implied);
         DFS_ASSERT(page.implied != NULL);
     }
@@ -248,14 +248,14 @@ struct meta_result meta_on_read_folder(struct dfs_meta *meta, struct meta_reques
     page_fill(meta, request->peer,
               meta_order_above(&meta->ns->paths, found.folder->first, body->after.at, body->after.count), body, most,
               &page);
-    page.states_count = request->peer->version >= DFS_SINCE_FILE_STATES ? page.items_count : 0;
+    page.states_count = page.items_count;
     page.details_count = page.details != NULL ? page.items_count : 0;
     meta_item_of(meta, request->peer, &found, &page.folder);
     page.folder.name = dfs_text_of("");
     page.folder_state = meta_state_of_found(meta, &found);
     page.is_filtered = !dfs_scope_allows(request->peer->claims.scope, 'r', body->path.at, body->path.count);
     page.lease = meta_lease_grant_listed(meta, meta_sessions_find(meta->sessions, body->session), found.folder,
-                                         request->peer->version >= DFS_SINCE_NAME_RECALLS ? page.items_count : 0);
+                                         page.items_count);
     if (page.more == 0 || page.items_count > 0)
         return meta_answer(meta, request, &page);
     return meta_status(DFS_TOO_LARGE,

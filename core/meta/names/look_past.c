@@ -23,7 +23,7 @@ struct meta_result meta_look_past(struct dfs_meta *meta, const struct meta_reque
         return meta_denied(meta); /* only a directory can be passed through */
     if (!exists)
         return meta_status(DFS_NOT_FOUND, NULL);
-    meta_seen_describe(meta, &seen, &looked.item, &looked.state, &past);
+    meta_seen_describe(meta, request->peer, &seen, &looked.item, &looked.state, &past);
     looked.is_async = looked.state.is_async;
     if (body->wants_details != 0)
         details = meta_details_of_seen(meta, &seen, meta_scope_allows(request->peer, "r", body->path));
@@ -63,7 +63,7 @@ static void fill(struct dfs_meta *meta, const struct meta_peer *peer, const stru
 
         if (filters && !may_see(peer, body->path, &seen, &is_readable))
             continue;
-        meta_seen_describe(meta, &seen, &page->items[at], &page->states[at], &page->pasts[at]);
+        meta_seen_describe(meta, peer, &seen, &page->items[at], &page->states[at], &page->pasts[at]);
         bytes += META_ITEM_BYTES + PAST_BYTES + seen.name.count + page->items[at].target.count;
         page->more = at == meta_entries_max(meta, body->limit) ||
                      (page->details != NULL && !meta_details_afford(meta, &page->items[at], &work));
@@ -103,7 +103,7 @@ struct meta_result meta_read_past_folder(struct dfs_meta *meta, const struct met
     }
     fill(meta, request->peer, body, folder.view, &page);
     page.details_count = page.details != NULL ? page.items_count : 0;
-    meta_seen_describe(meta, &folder, &page.folder, &page.folder_state, &past);
+    meta_seen_describe(meta, request->peer, &folder, &page.folder, &page.folder_state, &past);
     page.folder.name = dfs_text_of("");
     return meta_answer(meta, request, &page);
 }

@@ -59,7 +59,7 @@ static struct meta_result describe(struct dfs_meta *meta, const struct meta_requ
         .created_ms = version->created_ms,
         .block_size_bytes = version->block_size_bytes,
         .copies_wanted = version->file.copies_wanted,
-        .ack = meta_ack_on_wire(version->file.ack, request->peer->version),
+        .ack = version->file.ack,
         .blocks_total = meta_version_blocks(meta, version),
         .first_block = first_block,
         .blocks = dfs_arena_take(&meta->scratch, BLOCKS_MAX, sizeof *done.blocks),

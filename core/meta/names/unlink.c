@@ -168,11 +168,6 @@ struct meta_result meta_on_unlink(struct dfs_meta *meta, struct meta_request *re
     const enum dfs_status status = refusal(meta, request->peer, body, &found, &words);
     struct meta_folder *around;
 
-    /* An older `dfs rm -r` sends a directory's removal right after those of its subdirectories. */
-    if (status == DFS_NOT_EMPTY && request->peer->version < DFS_SINCE_ORDERED_REMOVAL &&
-        meta_parked_is_overtaken(meta, request->peer) &&
-        meta_park(meta, request->peer, request->id, DFS_NEVER, meta->now))
-        return META_ANSWERED;
     if (status != DFS_OK)
         return meta_status(status, words);
     meta_append_group(meta);
@@ -201,7 +196,7 @@ struct meta_result meta_on_unlink(struct dfs_meta *meta, struct meta_request *re
                                 .unlinked = found.version != NULL ? found.version->entry : 0};
 }
 
-/* The UNLINK of protocol version 1, for files only. Its reply has the version that was at the path. */
+/* As UNLINK, for files only. Its reply has the version that was at the path. */
 struct meta_intent meta_intent_remove(struct dfs_m_remove *body)
 {
     return (struct meta_intent){.operation = &body->operation,

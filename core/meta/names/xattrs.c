@@ -52,7 +52,6 @@ struct meta_result meta_on_xattrs(struct dfs_meta *meta, struct meta_request *re
     bool is_folder = false;
     const bool exists = find_attributes(meta, request, body, &attributes, &is_folder);
     const bool only_passes = !meta_scope_allows(request->peer, "r", body->path);
-    const unsigned known = request->peer->version >= DFS_SINCE_ACLS ? DFS_XATTRS_ALL : DFS_XATTRS_USER;
     struct dfs_xattrs_text shown;
 
     if (only_passes && !is_folder)
@@ -60,7 +59,7 @@ struct meta_result meta_on_xattrs(struct dfs_meta *meta, struct meta_request *re
     if (!exists)
         return meta_status(DFS_NOT_FOUND, NULL);
     dfs_xattrs_select((struct dfs_text){attributes.xattrs, attributes.xattrs_bytes},
-                      only_passes ? known & DFS_XATTRS_ACL : known, attributes.mode, &shown);
+                      only_passes ? DFS_XATTRS_ACL : DFS_XATTRS_ALL, attributes.mode, &shown);
     return meta_answer(meta, request, &(struct dfs_m_xattrs_done){dfs_xattrs_view(&shown)});
 }
 

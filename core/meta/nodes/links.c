@@ -96,7 +96,7 @@ static uint64_t guilt_of(const struct meta_node *node, const struct tally *tally
 
 static bool can_probe(const struct meta_node *node)
 {
-    return node->member.present && node->version >= DFS_SINCE_PROBES;
+    return node->member.present && meta_node_has_joined(node);
 }
 
 static bool is_unreached(const struct meta_nodes *nodes, uint16_t to)

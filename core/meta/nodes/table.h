@@ -222,4 +222,10 @@ static inline uint32_t meta_nodes_present(const struct meta_nodes *nodes)
     return nodes->count - nodes->states[DFS_NODE_EVICTED] - nodes->states[DFS_NODE_MAINTENANCE];
 }
 
+/* Whether it has joined this leader at least once. */
+static inline bool meta_node_has_joined(const struct meta_node *node)
+{
+    return node->version != 0;
+}
+
 #endif

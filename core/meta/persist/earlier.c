@@ -1,5 +1,6 @@
 #include "core/meta/persist/earlier.h"
 
+#include "core/env/marks.h"
 #include "core/meta/journal/lead.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/apply.h"
@@ -62,6 +63,8 @@ void meta_earlier_migrate(struct dfs_meta *meta, bool is_new_cluster)
     add_features(meta, DFS_FEATURES_ALWAYS | (initial & DFS_FEATURE_STREAM_PAIR));
     if (!meta_earlier_is_pending(meta))
         return;
+    if (!is_new_cluster)
+        DFS_MARK(&meta->env, UPGRADE_MIGRATED);
     if (is_new_cluster || meta_lead_is_alone(meta->lead))
         meta_earlier_finish(meta);
     else

@@ -75,7 +75,7 @@ static bool remember_beyond(struct dfs_meta *meta, uint64_t mark, bool cut)
     return true;
 }
 
-/* Data servers of version 1 compare positions only. One of this epoch must be synced; one of an older epoch must have been read by this start. */
+/* A data server that has seen no mark has only a position. One of this epoch must be synced; one of an older epoch must have been read by this start. */
 static bool reaches(const struct dfs_meta *meta, uint64_t position)
 {
     return position >> 40 >= meta->epoch ? position <= meta_journal_position(meta->journal)

@@ -46,8 +46,7 @@ static void position_send(struct dfs_meta *meta, struct meta_peer *peer, struct 
                                            .rejected = rejected,
                                            .rejected_count = rejected != NULL};
 
-    if (peer->version >= DFS_SINCE_POSITIONS)
-        meta_send(meta, peer, 0, DFS_MSG_POSITION, &message);
+    meta_send(meta, peer, 0, DFS_MSG_POSITION, &message);
 }
 
 void meta_position_tell_clock(struct dfs_meta *meta, struct meta_peer *peer)

@@ -12,6 +12,7 @@
 #include "core/base/list.h"
 #include "core/meta/server/server.h"
 #include "core/wire/link.h"
+#include "core/wire/previous.h"
 
 /* Of conns_max, this part is kept for data servers: clients must not keep one from joining. One in eight. */
 #define META_CONNS_FOR_NODES_PART 8
@@ -51,8 +52,9 @@ struct meta_peer {
     uint32_t generation;
     enum meta_peer_kind kind;
     enum meta_peer_phase phase;
-    uint16_t version; /* of the protocol, as agreed in HELLO, HELLO_2, JOIN or JOIN_2 */
-    bool reads_status_2;
+    uint16_t version;   /* of the protocol, as agreed in HELLO or JOIN; 0: none is */
+    const char *remedy; /* what to upgrade, because there is no common version; otherwise NULL */
+    enum dfs_mount_acls acls;
     uint32_t hello_request;
     uint32_t hello_token_count;
     char *hello_token;          /* in CHECKING */

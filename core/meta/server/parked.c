@@ -67,20 +67,6 @@ bool meta_park(struct dfs_meta *meta, const struct meta_peer *peer, uint32_t req
     return true;
 }
 
-bool meta_parked_is_overtaken(const struct dfs_meta *meta, const struct meta_peer *peer)
-{
-    dfs_list_each(at, &meta->parked->all)
-    {
-        const struct meta_parked_request *waiting = dfs_container_of(at, struct meta_parked_request, link);
-
-        if (waiting == meta->parked->again)
-            break;
-        if (waiting->peer == meta_peer_name_of(peer))
-            return true;
-    }
-    return false;
-}
-
 void meta_parked_wake(struct dfs_meta *meta)
 {
     if (meta->parked->count > 0)

@@ -40,9 +40,6 @@ void meta_parked_close(struct dfs_meta *meta);
 bool meta_park(struct dfs_meta *meta, const struct meta_peer *peer, uint32_t request, dfs_time_ns until,
                uint64_t ticket) DFS_MUST_CHECK;
 
-/* Whether the request that is being handled would overtake a parked one of the same connection. */
-bool meta_parked_is_overtaken(const struct dfs_meta *meta, const struct meta_peer *peer);
-
 /* Something that requests wait for has happened. */
 void meta_parked_wake(struct dfs_meta *meta);
 

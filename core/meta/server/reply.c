@@ -151,6 +151,14 @@ static struct meta_answer *answer_hold(struct dfs_meta *meta, struct meta_peer *
 static struct meta_answer *reply(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, uint32_t number,
                                  const void *value)
 {
+    const struct dfs_m_status again = {
+        .status = DFS_UNAVAILABLE, .words = dfs_text_of("waiting for this mount to report whether it enforces ACLs")};
+
+    if (meta->answers->guessed_for == peer) {
+        meta->answers->guessed_for = NULL;
+        number = DFS_MSG_STATUS;
+        value = &again;
+    }
     META_OBSERVE(meta, replied, &(struct meta_observed){peer, request, number, value});
     if (peer->phase == META_PEER_CLOSED)
         return NULL;
@@ -187,12 +195,10 @@ void meta_reply_retry(struct dfs_meta *meta, struct meta_peer *peer, uint32_t re
     meta_reply(meta, peer, request, DFS_MSG_STATUS, &answer);
 }
 
-struct dfs_m_status meta_outage_status(const struct meta_peer *peer, enum dfs_outage outage, const char *words)
+struct dfs_m_status meta_outage_status(enum dfs_outage outage, const char *words)
 {
-    return (struct dfs_m_status){.is_extended = peer->reads_status_2,
-                                 .status = DFS_UNAVAILABLE,
-                                 .words = dfs_text_of(words),
-                                 .outage = (uint8_t)outage};
+    return (struct dfs_m_status){
+        .is_extended = true, .status = DFS_UNAVAILABLE, .words = dfs_text_of(words), .outage = (uint8_t)outage};
 }
 
 void meta_reply_status(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, enum dfs_status status,

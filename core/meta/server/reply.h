@@ -18,6 +18,9 @@
 #include "core/wire/outage.h"
 
 struct meta_answers {
+    /* The reply that is being built shows a mode that is right only if this mount ignores ACLs, which is not known yet
+     * (core/wire/previous.h). It is told to retry instead. */
+    const struct meta_peer *guessed_for;
     struct dfs_list waiting; /* oldest first */
     uint64_t count;
     uint64_t unsynced;        /* of these, answers of meta_reply_written */
@@ -48,7 +51,7 @@ void meta_reply_retry(struct dfs_meta *meta, struct meta_peer *peer, uint32_t re
                       const char *words, dfs_duration_ns retry_after_ns);
 
 /* UNAVAILABLE, with the outage if the peer reads it. The result points to `words`. */
-struct dfs_m_status meta_outage_status(const struct meta_peer *peer, enum dfs_outage outage, const char *words);
+struct dfs_m_status meta_outage_status(enum dfs_outage outage, const char *words);
 
 /* NOT_FOUND for a name. It need not wait for changes that only add files: it is true without them, too. */
 void meta_reply_absent(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request);

@@ -223,7 +223,7 @@ static bool afford_exclusion(const struct dfs_meta *meta, const struct meta_sess
 
     if (count >= bounds->exclusions)
         return false;
-    if (count < BUSY_FILES_MAX && peer != NULL && peer->version >= DFS_SINCE_NAME_RECALLS)
+    if (count < BUSY_FILES_MAX && peer != NULL)
         return true;
     if (lease->listed < bounds->names_per_recall)
         return false;

@@ -34,7 +34,6 @@ void meta_clients_init(struct dfs_meta *meta)
 void meta_clients_close(struct dfs_meta *meta)
 {
     meta_leases_close(&meta->clients->leases);
-    dfs_free(meta->clients->without_extents.at);
     dfs_free(meta->clients->without_acls.at);
     dfs_free(meta->clients);
     meta->clients = NULL;

@@ -59,20 +59,17 @@ struct meta_reservation_scan {
 /* What only the leader knows about its clients. */
 struct meta_clients {
     struct meta_leases leases;
-    dfs_time_ns leases_end;   /* mono: leases of an earlier leader may be in use until then */
-    dfs_time_ns begun_at;     /* fair: when this server became the leader */
-    uint64_t serial_before;   /* any client may have seen the versions up to this one under an earlier leader */
-    dfs_time_ns reported_at;  /* mono: the least `reported_at` of the sessions that have not lapsed */
-    dfs_time_ns due;          /* mono: sessions are examined again */
-    dfs_time_ns old_mount_at; /* mono: when a client older than version 6 last committed an open file; 0: never */
-    char old_mount_user[DFS_USER_BYTES_MAX + 1];
-    dfs_time_ns full_at;                /* mono: when a block last found no space; 0: never */
-    dfs_time_ns locked_at;              /* mono: of the last LOCK; 0: never */
+    dfs_time_ns leases_end;  /* mono: leases of an earlier leader may be in use until then */
+    dfs_time_ns begun_at;    /* fair: when this server became the leader */
+    uint64_t serial_before;  /* any client may have seen the versions up to this one under an earlier leader */
+    dfs_time_ns reported_at; /* mono: the least `reported_at` of the sessions that have not lapsed */
+    dfs_time_ns due;         /* mono: sessions are examined again */
+    dfs_time_ns full_at;     /* mono: when a block last found no space; 0: never */
+    dfs_time_ns locked_at;   /* mono: of the last LOCK; 0: never */
     struct meta_turn turns[META_TURNS]; /* by hash of the entry; a collision only costs a turn */
     struct meta_reservation_scan scan;
     dfs_wall_ns begun_wall;
-    struct meta_old_clients without_extents; /* features.h */
-    struct meta_old_clients without_acls;
+    struct meta_old_clients without_acls; /* mounts.h */
     struct meta_writer_wait writer_waits[META_WRITER_WAITS];
     uint64_t writer_waits_count; /* ever; the oldest is overwritten */
     struct meta_sights sights;

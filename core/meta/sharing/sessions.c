@@ -8,7 +8,7 @@
 #include "core/meta/content/quota.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/apply.h"
-#include "core/meta/sessions/features.h"
+#include "core/meta/sessions/mounts.h"
 #include "core/meta/sessions/recall.h"
 #include "core/meta/sessions/reservations.h"
 #include "core/meta/sessions/session.h"
@@ -168,6 +168,8 @@ struct meta_result meta_on_session_open(struct dfs_meta *meta, struct meta_reque
             dfs_seal_plain_bytes(meta->config.block_max_bytes)}; /* sealing may be enabled during the session */
     struct meta_session *heir = meta_session_heir(meta, request->peer, body->succeeds);
 
+    if (body->is_mount != 0)
+        meta_mounts_note(request->peer);
     if (heir != NULL)
         return open_heir(meta, request, heir, opened);
     if (request->earlier == NULL && meta_sessions_find(meta->sessions, opened.session) == NULL) {
@@ -239,8 +241,8 @@ struct meta_result meta_on_renew(struct dfs_meta *meta, struct meta_request *req
                                     .writes_behind = meta->config.writes_behind};
 
     note_heard(meta, session);
-    if (session->is_mount && body->has_acls == 0)
-        meta_features_note_mount(meta, request->peer);
+    if (session->is_mount)
+        meta_mounts_note_acls(meta, request->peer, body->has_acls != 0);
     /* It was delayed on an earlier connection, and its list may lack files that have been opened since. */
     if (session->echoed != 0 && (body->epoch != meta->epoch || body->stamp < session->echoed))
         return meta_answer(meta, request, &renewed);

@@ -108,8 +108,6 @@ struct meta_upload {
     uint32_t patches_count;
     uint32_t sources_count;
     struct dfs_w_source *sources; /* of the CLONE patches, in their order */
-    bool
-        answers_early; /* its client is told of a majority of copies while others are on their way (DFS_GRANT_WRITE_QUORUM) */
     uint32_t secret;     /* the client seals its blocks with a key that comes from this data secret; 0: it does not */
     uint32_t key_oldest; /* no data server has signed a receipt of it with an earlier one */
     bool is_fast;        /* it was opened below the storage label fast */

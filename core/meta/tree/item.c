@@ -1,9 +1,9 @@
 #include "core/meta/tree/item.h"
 
-#include "core/base/hash.h"
 #include "core/meta/persist/sharing.h"
 #include "core/meta/persist/slices.h"
 #include "core/meta/persist/versions.h"
+#include "core/meta/server/reply.h"
 #include "core/meta/state/sessions.h"
 #include "core/wire/acl.h"
 
@@ -109,12 +109,16 @@ static struct dfs_text name_of(const struct meta_namespace *ns, meta_path_no num
 static_assert(META_NOBODY == DFS_NOBODY,
               "META_NOBODY must equal DFS_NOBODY, because owner IDs are sent to clients unchanged");
 
-static struct dfs_w_attributes on_wire(const struct meta_peer *peer, struct meta_attributes attributes)
+struct dfs_w_attributes meta_attributes_shown(const struct dfs_meta *meta, const struct meta_peer *peer,
+                                              struct meta_attributes attributes)
 {
-    if (peer->version < DFS_SINCE_FILE_STATES && (int64_t)attributes.modified_ns < 0)
-        attributes.modified_ns = 0;
+    const uint32_t mode =
+        dfs_previous_mode(peer->acls, (struct dfs_text){attributes.xattrs, attributes.xattrs_bytes}, attributes.mode);
+
+    if (mode != attributes.mode && peer->acls == DFS_ACLS_UNKNOWN)
+        meta->answers->guessed_for = peer;
     return (struct dfs_w_attributes){
-        .mode = attributes.mode, .uid = attributes.uid, .gid = attributes.gid, .modified_ns = attributes.modified_ns};
+        .mode = mode, .uid = attributes.uid, .gid = attributes.gid, .modified_ns = attributes.modified_ns};
 }
 
 static void item_of_folder(const struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_folder *folder,
@@ -123,16 +127,8 @@ static void item_of_folder(const struct dfs_meta *meta, const struct meta_peer *
     *ret_item = (struct dfs_w_item){.name = name_of(meta->ns, folder->path),
                                     .kind = DFS_KIND_FOLDER,
                                     .entry = folder->entry,
-                                    .attributes = on_wire(peer, folder->attributes),
+                                    .attributes = meta_attributes_shown(meta, peer, folder->attributes),
                                     .changed_ns = folder->changed_ns};
-}
-
-/* Older mounts allow one name for each inode number. No real file has a number in the upper half of the range. */
-static uint64_t derived_entry(const struct meta_namespace *ns, uint64_t entry, const struct meta_path *name)
-{
-    const uint64_t seed = dfs_hash64(entry, &meta_folder_at(&ns->folders, name->folder)->number, sizeof entry);
-
-    return META_FOLDERS_FIRST / 2 + dfs_hash64(seed, name->text, name->text_bytes) % (META_FOLDERS_FIRST / 4);
 }
 
 void meta_item_of_version(const struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_version *version,
@@ -146,20 +142,18 @@ void meta_item_of_version(const struct dfs_meta *meta, const struct meta_peer *p
                           (name != NULL && name == meta_version_path(meta->ns, version));
 
     meta_version_note_shown(meta->ns, version);
-    *ret_item = (struct dfs_w_item){
-        .name = has_name ? (struct dfs_text){name->text, name->text_bytes} : dfs_text_of(""),
-        .kind = is_link || peer->version >= DFS_SINCE_FILE_STATES ? (uint8_t)meta_version_kind(version) : DFS_KIND_FILE,
-        .entry = version->entry,
-        .attributes = on_wire(peer, meta_version_attributes(meta->ns, version)),
-        .changed_ns = meta_version_changed_ns(version),
-        .size_bytes = version->size_bytes,
-        .version = version->version,
-        .file = version->file.id,
-        .blocks = meta_version_blocks(meta, version)};
+    *ret_item =
+        (struct dfs_w_item){.name = has_name ? (struct dfs_text){name->text, name->text_bytes} : dfs_text_of(""),
+                            .kind = (uint8_t)meta_version_kind(version),
+                            .entry = version->entry,
+                            .attributes = meta_attributes_shown(meta, peer, meta_version_attributes(meta->ns, version)),
+                            .changed_ns = meta_version_changed_ns(version),
+                            .size_bytes = version->size_bytes,
+                            .version = version->version,
+                            .file = version->file.id,
+                            .blocks = meta_version_blocks(meta, version)};
     if (is_link)
         ret_item->target = (struct dfs_text){.at = version->file.blocks.target, .count = (uint32_t)version->size_bytes};
-    if (peer->version < DFS_SINCE_HARD_LINKS && name != NULL && has_aliases)
-        ret_item->entry = derived_entry(meta->ns, version->entry, name);
 }
 
 void meta_item_of(const struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_found *found,

@@ -48,6 +48,9 @@ void meta_item_of_version(const struct dfs_meta *meta, const struct meta_peer *p
                           const struct meta_path *name, struct dfs_w_item *ret_item);
 void meta_item_of(const struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_found *found,
                   struct dfs_w_item *ret_item);
+/* The attributes for a reply to this peer. */
+struct dfs_w_attributes meta_attributes_shown(const struct dfs_meta *meta, const struct meta_peer *peer,
+                                              struct meta_attributes attributes);
 
 struct meta_attributes meta_found_attributes(const struct dfs_meta *meta, const struct meta_found *found);
 

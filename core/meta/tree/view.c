@@ -279,23 +279,24 @@ struct dfs_text meta_seen_key(const struct meta_seen *seen, char ret_key[DFS_PAT
     return (struct dfs_text){ret_key, seen->name.count + seen->past.is_folder};
 }
 
-void meta_seen_describe(const struct dfs_meta *meta, const struct meta_seen *seen, struct dfs_w_item *ret_item,
-                        struct dfs_w_state *ret_state, struct dfs_w_past *ret_past)
+void meta_seen_describe(const struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_seen *seen,
+                        struct dfs_w_item *ret_item, struct dfs_w_state *ret_state, struct dfs_w_past *ret_past)
 {
     const struct meta_meaning *meaning = &seen->past.meaning;
     const struct meta_version *version = meta_past_version(meta->ns, &seen->past);
     const struct meta_attributes attributes = meta_past_attributes(meta->ns, &seen->past);
     const bool is_index = seen->view.tick == DFS_TICK_INDEX;
 
-    *ret_item = (struct dfs_w_item){
-        .name = seen->name,
-        .kind = seen->past.is_folder ? DFS_KIND_FOLDER : DFS_KIND_FILE,
-        .entry = seen->view.inode,
-        .attributes = {is_index ? MODE_INDEX : attributes.mode, attributes.uid, attributes.gid, attributes.modified_ns},
-        .changed_ns = meaning->changed_ns,
-        .size_bytes = meaning->size_bytes,
-        .version = meaning->version,
-        .file = seen->past.is_folder ? (struct dfs_id){{0}} : meaning->subject.file};
+    *ret_item = (struct dfs_w_item){.name = seen->name,
+                                    .kind = seen->past.is_folder ? DFS_KIND_FOLDER : DFS_KIND_FILE,
+                                    .entry = seen->view.inode,
+                                    .attributes = meta_attributes_shown(meta, peer, attributes),
+                                    .changed_ns = meaning->changed_ns,
+                                    .size_bytes = meaning->size_bytes,
+                                    .version = meaning->version,
+                                    .file = seen->past.is_folder ? (struct dfs_id){{0}} : meaning->subject.file};
+    if (is_index)
+        ret_item->attributes.mode = MODE_INDEX;
     *ret_state = (struct dfs_w_state){.generation = 0};
     if (version != NULL) {
         const struct dfs_w_state live = meta_state_of(meta, version);

@@ -45,8 +45,8 @@ bool meta_view_next(const struct dfs_meta *meta, struct meta_view view, struct d
 /* Writes the key of an entry and returns it. */
 struct dfs_text meta_seen_key(const struct meta_seen *seen, char ret_key[DFS_PATH_BYTES_MAX + 1]);
 
-void meta_seen_describe(const struct dfs_meta *meta, const struct meta_seen *seen, struct dfs_w_item *ret_item,
-                        struct dfs_w_state *ret_state, struct dfs_w_past *ret_past);
+void meta_seen_describe(const struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_seen *seen,
+                        struct dfs_w_item *ret_item, struct dfs_w_state *ret_state, struct dfs_w_past *ret_past);
 
 /* The version that a request names by path and number (0: any), in the live tree or in a snapshot. Fills *ret_seen for
  * the latter. NOT_FOUND; DATA_LOST: a snapshot names it, but the journal has lost it. */

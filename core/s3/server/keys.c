@@ -133,9 +133,7 @@ static void on_looked_up(struct s3_call *call, const struct dfs_client_result *r
     struct s3_key *key = dfs_container_of(call, struct s3_key, call);
     struct s3_keys *keys = key->keys;
     const struct dfs_m_access_key_done *done = result->message;
-    /* An older auth server takes the question for an author as that for the root. */
-    const enum dfs_status status =
-        result->status == DFS_OK && key != keys->own && done->token.count == 0 ? DFS_REFUSED : result->status;
+    const enum dfs_status status = result->status;
     const struct s3_error error = status == DFS_NOT_FOUND || status == DFS_OK
                                       ? s3_error(S3_UNKNOWN_KEY, NULL)
                                       : s3_error(S3_SLOW_DOWN, "The gateway cannot look up access keys; try again.");

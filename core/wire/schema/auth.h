@@ -25,12 +25,11 @@
 #define DFS_FIELDS_M_LOGIN_AGAIN(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     TEXT(S, user, DFS_USER_BYTES_MAX) SECRET(S, credential, DFS_CREDENTIAL_BYTES_MAX)
 
-/* Auth servers negotiate no protocol version. The sender asks for KEYS_2 with this value in `reserved`, which servers
- * before release 0.4 ignore. */
+/* Auth servers negotiate no protocol version. `reserved` says what the sender wants: the keys, */
 #define DFS_WANTS_KEYS_2 1
-/* The metadata leader asks for AUTH_REPORT instead. Older servers reply with KEYS. */
+/* an AUTH_REPORT for the metadata leader, */
 #define DFS_WANTS_AUTH_REPORT 2
-/* A server that understands ECHO replies with an empty one. */
+/* or an empty ECHO. */
 #define DFS_WANTS_ECHO 3
 #define DFS_FIELDS_M_KEYS_GET(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U8(NUM, S, reserved)
 #define DFS_FIELDS_M_KEYS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \

@@ -4,7 +4,6 @@
 
 #include "core/base/limits.h"
 #include "core/base/obstacle.h"
-#include "core/wire/capability.h"
 
 #include <stdint.h>
 

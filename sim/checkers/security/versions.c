@@ -6,6 +6,7 @@
  * Connections to data servers negotiate nothing: what they use is in the grant, and follows from these two.
  */
 #include "core/base/arena.h"
+#include "core/base/minmax.h"
 #include "core/wire/version.h"
 #include "sim/checkers/checkers.h"
 
@@ -43,7 +44,7 @@ static uint16_t common_version(const struct sim_seen *seen)
     const struct sim_node *from = sim_host_user(seen->message->from);
     const struct sim_node *to = sim_host_user(seen->message->to);
 
-    return dfs_version_capped(dfs_version_capped(DFS_PROTOCOL_MOST, from->protocol), to->protocol);
+    return (uint16_t)dfs_min(dfs_version_newest(from->protocol), dfs_version_newest(to->protocol));
 }
 
 static void remember(struct state *state, uint64_t conn)

@@ -103,7 +103,7 @@ static void fields_that_an_encoding_lacks_decode_as_zero(void **state)
 static void a_request_that_is_applied_once_begins_with_its_operation(void **state)
 {
     static const unsigned flags[DFS_MSG_NUMBER_MAX + 1] = {
-#define X(number, NAME, name, versions, description, REPLY, scope, flags_, verb) [number] = (flags_),
+#define X(number, NAME, name, encodings, description, REPLY, scope, flags_, verb) [number] = (flags_),
         DFS_REQUEST_MAP(X)
 #undef X
     };

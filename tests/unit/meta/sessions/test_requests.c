@@ -13,7 +13,7 @@ struct row {
 
 static const struct row rows[] = {
 #define TRANSFER(NAME, name, REPLY, flags) {DFS_MSG_##NAME, flags},
-#define REQUEST(number, NAME, name, versions, description, REPLY, admission, flags, verb) {DFS_MSG_##NAME, flags},
+#define REQUEST(number, NAME, name, encodings, description, REPLY, admission, flags, verb) {DFS_MSG_##NAME, flags},
     META_TRANSFER_MAP(TRANSFER) DFS_REQUEST_MAP(REQUEST)
 #undef REQUEST
 #undef TRANSFER
