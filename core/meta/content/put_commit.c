@@ -49,13 +49,12 @@ struct asker {
     bool may_lack_replicas; /* the file may have been committed with fewer than its `ack` needs */
 };
 
-/* A stream cannot be sent again, so it is committed while one replica is left. With DFS_ACK_AVAILABLE, the
- * acknowledgement then waits for repair. true: the request was parked or answered. */
+/* A stream cannot be sent again, so it is committed while one replica is left. The acknowledgement then
+ * waits for repair. true: the request was parked or answered. */
 static bool waits_for_repair(struct dfs_meta *meta, const struct asker *asker, const struct meta_version *version,
                              const struct dfs_m_put_done *done)
 {
-    if (!asker->may_lack_replicas || version == NULL || version->file.ack != DFS_ACK_AVAILABLE ||
-        !meta_ack_awaits_repair(meta, &version->file))
+    if (!asker->may_lack_replicas || version == NULL || !meta_ack_awaits_repair(meta, &version->file))
         return false;
     META_OBSERVE(meta, replied, &(struct meta_observed){asker->peer, asker->request->id, DFS_MSG_PUT_DONE, done});
     if (!meta_park(meta, asker->peer, asker->request->id, meta->now + UNSURE_RETRY_NS, meta->now))

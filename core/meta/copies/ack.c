@@ -54,8 +54,11 @@ bool meta_ack_awaits_repair(const struct dfs_meta *meta, const struct meta_file 
             continue;
         const struct meta_least fatal = meta_margin_of(meta->repair, number, NULL).fatal;
 
-        if (!is_safe(meta, DFS_ACK_AVAILABLE, wanted, fatal.servers, fatal.domains.hosts) ||
-            (fatal.servers + absent < wanted && meta_blockmap_block(meta->map, number)->queue != META_QUEUE_UNPLACED))
+        const bool is_placeable = meta_blockmap_block(meta->map, number)->queue != META_QUEUE_UNPLACED;
+        const bool omits_present_server =
+            file->ack == DFS_ACK_AVAILABLE && fatal.servers + absent < wanted && is_placeable;
+
+        if (!is_safe(meta, file->ack, wanted, fatal.servers, fatal.domains.hosts) || omits_present_server)
             return true;
     }
     return false;

@@ -29,7 +29,7 @@ uint32_t meta_ack_needed(const struct dfs_meta *meta, uint8_t ack, uint32_t want
 /* Whether replicas on these distinct servers are at least the minimum of `ack`. */
 bool meta_ack_is_safe(const struct dfs_meta *meta, uint8_t ack, uint32_t wanted, const uint16_t *nodes, uint32_t count);
 
-/* Whether repair has yet to give a committed file's own blocks what DFS_ACK_AVAILABLE needs. O(blocks). */
+/* Whether repair has yet to give a committed file's own blocks what its `ack` needs. O(blocks). */
 bool meta_ack_awaits_repair(const struct dfs_meta *meta, const struct meta_file *file);
 
 /* The number of open uploads with a block that has fewer replicas than wanted, or only one. Repair cannot help them
