@@ -65,10 +65,11 @@ void meta_own_disk_on_disk(struct dfs_meta *meta, const struct dfs_disk_done *do
 void meta_own_disk_on_checkpoint(struct dfs_meta *meta, enum dfs_status status)
 {
     struct meta_own_disk *disk = meta->own_disk;
+    const bool is_well = status == DFS_OK && !meta->journal->mirror.broken;
 
-    disk->retry_at = status == DFS_OK ? 0 : dfs_time_add(meta->now, RETRY_NS);
+    disk->retry_at = is_well ? 0 : dfs_time_add(meta->now, RETRY_NS);
     disk->has_written |= status == DFS_OK;
-    if (status == DFS_OK && !meta->journal->mirror.broken)
+    if (is_well)
         disk->has_failed = false;
     /* A local journal tests the disk with every change, and each attempt would begin another segment. */
     else if (status != DFS_OK && !meta->space->is_short && !meta_lead_is_alone(meta->lead))
