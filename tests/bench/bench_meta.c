@@ -20,6 +20,7 @@
 #include "core/conf/settings.h"
 #include "core/meta/persist/checkpoint_inside.h"
 #include "core/meta/failover/servers.h"
+#include "core/meta/persist/earlier.h"
 #include "core/meta/tree/usage.h"
 #include "core/meta/state/blockmap.h"
 #include "core/meta/state/namespace.h"
@@ -78,7 +79,7 @@ static void file_add(uint64_t file, uint32_t blocks)
     for (uint32_t i = 0; i < blocks; i++)
         extents[i] = (struct meta_extent){.generation = 1, .length_bytes = 4096, .crc32c = i};
     meta_blockmap_add(&map, &version->file, extents, blocks);
-    meta_namespace_place(&ns, version, meta_namespace_make(&ns, path, PATH_BYTES), file + 1);
+    meta_namespace_place(&ns, version, meta_earlier_place(&ns, path, PATH_BYTES), file + 1);
     for (uint32_t i = 0; i < blocks; i++) {
         for (uint64_t k = 0; k < COPIES; k++)
             (void)meta_blockmap_put(&map, meta_file_at(&version->file, i), (uint16_t)((mix(file) + i + 7 * k) % NODES),
@@ -174,14 +175,14 @@ static void rename_measure(uint32_t files)
             .bytes = {[0] = (uint8_t)i, (uint8_t)(i >> 8), (uint8_t)(i >> 16), (uint8_t)(i >> 24)}};
         const int bytes = snprintf(path, sizeof path, "%s/%08u", names[0], (unsigned)i);
 
-        meta_namespace_place(&ns, meta_namespace_add(&ns, &id, i + 1), meta_namespace_make(&ns, path, (size_t)bytes),
+        meta_namespace_place(&ns, meta_namespace_add(&ns, &id, i + 1), meta_earlier_place(&ns, path, (size_t)bytes),
                              i + 1);
     }
     for (unsigned i = 0; i < 2; i++) { /* there and back */
         struct meta_folder *folder = meta_namespace_folder(&ns, names[i], strlen(names[i]));
         const double begin = now_ns();
 
-        meta_namespace_folder_place(&ns, folder, meta_namespace_make(&ns, names[1 - i], strlen(names[1 - i])), false);
+        meta_namespace_folder_place(&ns, folder, meta_earlier_place(&ns, names[1 - i], strlen(names[1 - i])), false);
         times[i] = now_ns() - begin;
         if (meta_namespace_folder(&ns, names[1 - i], strlen(names[1 - i])) != folder)
             abort();

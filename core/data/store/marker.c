@@ -3,6 +3,7 @@
 #include "core/base/assert.h"
 #include "core/base/crc32c.h"
 #include "core/base/cursor.h"
+#include "core/data/store/earlier.h"
 
 #include <string.h>
 
@@ -10,8 +11,7 @@
 #define MAGIC 0x4446534du        /* "DFSM" */
 #define IDS_OFFSET (4 + 2)
 
-static void encode(const struct data_marker *marker, enum data_marker_format format,
-                   uint8_t ret_bytes[DATA_MARKER_BYTES])
+static void encode(const struct data_marker *marker, uint16_t format, uint8_t ret_bytes[DATA_MARKER_BYTES])
 {
     struct dfs_wr w = dfs_wr_make(ret_bytes, DATA_MARKER_BYTES);
 
@@ -45,7 +45,9 @@ bool data_marker_decode(const struct data_marker *marker, const uint8_t *bytes, 
 
     if (!data_marker_parse(bytes, count, &cluster, &node))
         return false;
-    encode(marker, dfs_load_be16(bytes + 4) == DATA_MARKER_PACKS ? DATA_MARKER_PACKS : DATA_MARKER_FILES, ours);
+    const uint16_t format = dfs_load_be16(bytes + 4);
+
+    encode(marker, data_earlier_is_marker_format(format) ? format : DATA_MARKER_FORMAT, ours);
     *ret_ours = memcmp(ours, bytes, DATA_MARKER_BYTES) == 0;
     return true;
 }
@@ -118,7 +120,7 @@ static void write_step(struct data_marker *marker, enum step step)
             write_failed(marker, DFS_UNAVAILABLE);
             return;
         }
-        encode(marker, marker->format, op.buf->bytes);
+        encode(marker, DATA_MARKER_FORMAT, op.buf->bytes);
         break;
     case STEP_SYNC:
         op.verb = DFS_DISK_SYNC;
@@ -138,13 +140,11 @@ static void write_step(struct data_marker *marker, enum step step)
     dfs_buf_unref(op.buf);
 }
 
-void data_marker_write(struct data_marker *marker, enum data_marker_format format,
-                       void (*written)(void *owner, enum dfs_status status), void *owner)
+void data_marker_write(struct data_marker *marker, void (*written)(void *owner, enum dfs_status status), void *owner)
 {
     /* Only the start may do that: later, the directory may be the one below a mount point. */
     DFS_ASSERT(marker->loading && !marker->writing && !marker->foreign);
     marker->writing = true;
-    marker->format = format;
     marker->written = written;
     marker->owner = owner;
     write_step(marker, STEP_CREATE);
@@ -165,17 +165,16 @@ static void convert_next(const struct data_io *io, const struct dfs_disk_done *d
         op.verb = DFS_DISK_WRITE;
         op.buf = dfs_buf_new_forced(&marker->server->store_pool, DATA_MARKER_BYTES);
         op.length = DATA_MARKER_BYTES;
-        encode(marker, marker->format, op.buf->bytes);
+        encode(marker, DATA_MARKER_FORMAT, op.buf->bytes);
     }
     data_io_submit(marker->server, marker->ios, convert_next, marker, 0, op);
     dfs_buf_unref(op.buf);
 }
 
-void data_marker_convert(struct data_marker *marker, enum data_marker_format format, struct dfs_list *ios,
+void data_marker_convert(struct data_marker *marker, struct dfs_list *ios,
                          void (*written)(void *owner, enum dfs_status status), void *owner)
 {
     DFS_ASSERT(marker->found && !marker->writing && !marker->foreign);
-    marker->format = format;
     marker->ios = ios;
     marker->written = written;
     marker->owner = owner;

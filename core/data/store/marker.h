@@ -12,8 +12,7 @@
 #define DATA_MARKER_NAME "marker"
 #define DATA_MARKER_BYTES (4 + 2 + 2 * DFS_ID_BYTES + 4)
 
-/* Releases before 0.5 would overlook packed blocks. They refuse the second format. */
-enum data_marker_format { DATA_MARKER_FILES = 1, DATA_MARKER_PACKS = 2 };
+#define DATA_MARKER_FORMAT 2
 
 /* The marker is missed this often in succession before it counts as gone: one answer of a disk decides nothing. */
 #define DATA_MARKER_LOOKS 3
@@ -28,8 +27,7 @@ struct data_marker {
     uint32_t misses; /* looks in succession that did not find it (start: that found something else) */
     void (*written)(void *owner, enum dfs_status status); /* while writing */
     void *owner;
-    enum data_marker_format format; /* that is being written */
-    struct dfs_list *ios;           /* of a conversion */
+    struct dfs_list *ios; /* of a conversion */
 };
 
 /* Reads the file, bypassing the cache. False: there is no memory for it, and done() is not called. */
@@ -42,12 +40,11 @@ bool data_marker_parse(const uint8_t *bytes, size_t count, struct dfs_id *ret_cl
 bool data_marker_decode(const struct data_marker *marker, const uint8_t *bytes, size_t count, bool *ret_ours);
 
 /* Writes a marker in place of any other, durably. written() is called once; after OK the store is found. */
-void data_marker_write(struct data_marker *marker, enum data_marker_format format,
-                       void (*written)(void *owner, enum dfs_status status), void *owner);
+void data_marker_write(struct data_marker *marker, void (*written)(void *owner, enum dfs_status status), void *owner);
 
-/* Changes the format of this server's marker, durably. It is overwritten within one sector, so a crash leaves the old or
+/* Writes this server's marker again in today's format, durably. It is overwritten within one sector, so a crash leaves the old or
  * the new one. written() is called once, in a later step, unless the owner forgets its `ios`. */
-void data_marker_convert(struct data_marker *marker, enum data_marker_format format, struct dfs_list *ios,
+void data_marker_convert(struct data_marker *marker, struct dfs_list *ios,
                          void (*written)(void *owner, enum dfs_status status), void *owner);
 
 #endif

@@ -66,7 +66,7 @@ static void start_judge(struct data_start *start)
     } else if (start->server->config.fresh_store) {
         /* Blocks that are there stay: each is verified when it is read. */
         data_listing_clean(start->listing);
-        data_marker_write(start->marker, has_packs ? DATA_MARKER_PACKS : DATA_MARKER_FILES, on_marker_written, start);
+        data_marker_write(start->marker, on_marker_written, start);
     } else if (has_blocks) {
         start_unusable(start, DFS_STORE_LOST,
                        "the data directory has blocks, but its identity file (\"marker\") is missing or invalid; if "

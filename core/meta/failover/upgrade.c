@@ -36,6 +36,6 @@ void meta_upgrade_step(struct dfs_meta *meta)
         return;
     DFS_MARK(&meta->env, UPGRADE_COMPLETED);
     meta_append_group(meta);
-    meta_earlier_finish(meta);
+    meta_append_migration(meta, meta_earlier_last_step());
     dfs_trace_note(&meta->env, DFS_OK, "all metadata servers are upgraded, so ACLs and journal format 9 have begun");
 }

@@ -4,6 +4,7 @@
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/position.h"
+#include "core/meta/persist/settings.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/server/observer.h"
 
@@ -18,8 +19,8 @@ static bool changes_files(enum meta_record_number number)
 {
     return number == META_RECORD_FOLDER || number == META_RECORD_FILE_2 || number == META_RECORD_PLACE_2 ||
            number == META_RECORD_ATTRIBUTES || number == META_RECORD_PROPERTIES || number == META_RECORD_EXPIRE ||
-           number == META_RECORD_FILE || number == META_RECORD_PLACE || number == META_RECORD_REPLICATION ||
-           number == META_RECORD_SNAPSHOT || number == META_RECORD_BUCKET || number == META_RECORD_UNFINISHED;
+           number == META_RECORD_REPLICATION || number == META_RECORD_SNAPSHOT || number == META_RECORD_BUCKET ||
+           number == META_RECORD_UNFINISHED;
 }
 
 /* The records of a commit that replaces nothing. */
@@ -59,4 +60,22 @@ void meta_append_node(struct dfs_meta *meta, const struct meta_node *node)
     meta_append_group(meta);
     meta_append(meta, META_RECORD_NODE, &record);
     meta_append(meta, META_RECORD_SERVER, &more);
+}
+
+void meta_append_migration(struct dfs_meta *meta, struct meta_migration step)
+{
+    struct meta_settings settings = *meta->settings;
+    struct dfs_w_value values[DFS_META_SETTING_COUNT];
+
+    if (step.least_reader > meta->records->least_reader)
+        meta_append(meta, META_RECORD_FORMAT, &(struct meta_r_format){META_FORMAT, step.least_reader});
+    if ((step.features & ~meta->records->features) != 0)
+        meta_append(meta, META_RECORD_FEATURES, &(struct meta_r_features){meta->records->features | step.features});
+    if (step.stored == 0)
+        return;
+    for (uint32_t i = 0; i < DFS_META_SETTING_COUNT; i++)
+        settings.at[i].is_set |= (step.stored >> i & 1) != 0;
+    const struct meta_r_settings record = meta_settings_record(&settings, values);
+
+    meta_append(meta, META_RECORD_SETTINGS, &record);
 }

@@ -7,6 +7,7 @@
 #define DFS_CORE_META_PERSIST_APPEND_H
 
 #include "core/meta/journal/record.h"
+#include "core/meta/persist/earlier.h"
 #include "core/meta/server/server.h"
 
 /* All records appended in one step before the next call are one atomic group, if they are smaller than META_GROUP_BYTES_MAX. (BLOCKS pages before a FILE need
@@ -17,5 +18,8 @@ void meta_append(struct dfs_meta *meta, enum meta_record_number number, const vo
 
 /* A group of its own: the data server's records as they are now. */
 void meta_append_node(struct dfs_meta *meta, const struct meta_node *node);
+
+/* Appends it to the present group. */
+void meta_append_migration(struct dfs_meta *meta, struct meta_migration step);
 
 #endif

@@ -4,6 +4,7 @@
 #include "core/base/minmax.h"
 #include "core/meta/journal/epochs.h"
 #include "core/meta/nodes/table.h"
+#include "core/meta/persist/earlier.h"
 #include "core/meta/persist/holds.h"
 #include "core/meta/persist/hosts.h"
 #include "core/meta/persist/numbers.h"
@@ -321,45 +322,6 @@ static enum dfs_status apply_nameless(struct dfs_meta *meta, const struct meta_r
     return DFS_OK;
 }
 
-static enum dfs_status apply_file(struct dfs_meta *meta, const struct meta_r_file *record)
-{
-    const struct meta_r_file_2 newer = {.file = record->file,
-                                        .serial = record->serial,
-                                        .created_ms = record->created_ms,
-                                        .size_bytes = record->size_bytes,
-                                        .digest = record->digest,
-                                        .block_size_bytes = record->block_size_bytes,
-                                        .even = record->even,
-                                        .blocks = record->blocks,
-                                        .copies_wanted = record->copies_wanted,
-                                        .ack = record->ack,
-                                        .durability = record->durability,
-                                        .entry = meta_entry_of(record->serial)};
-    struct meta_version *version;
-
-    if (!meta_path_is_valid(record->path.at, record->path.count))
-        return DFS_BAD_REQUEST;
-    version = version_make(meta, &newer);
-    if (version == NULL)
-        return DFS_BAD_REQUEST;
-    meta_version_arrival_set(version, 0, 0);
-    version_assign(meta, version, meta_namespace_make(meta->ns, record->path.at, record->path.count),
-                   record->current != 0, record->version, record->removed_ms);
-    return DFS_OK;
-}
-
-static enum dfs_status apply_place(struct dfs_meta *meta, const struct meta_r_place *record)
-{
-    struct meta_version *version = meta_namespace_file(meta->ns, &record->file);
-
-    if (!meta_path_is_valid(record->path.at, record->path.count))
-        return DFS_BAD_REQUEST;
-    if (version != NULL) /* else it has expired since, and the checkpoint knows */
-        version_assign(meta, version, meta_namespace_make(meta->ns, record->path.at, record->path.count),
-                       record->current != 0, record->version, record->removed_ms);
-    return DFS_OK;
-}
-
 static bool name_is_valid(struct dfs_text name)
 {
     return meta_path_is_valid(name.at, name.count) && memchr(name.at, '/', name.count) == NULL;
@@ -426,6 +388,26 @@ static enum dfs_status apply_place_2(struct dfs_meta *meta, const struct meta_r_
                    (struct meta_place){.folder = folder->no, .name = record->name.at, .name_bytes = record->name.count},
                    record->current != 0, record->version, record->removed_ms);
     return DFS_OK;
+}
+
+static enum dfs_status apply_file(struct dfs_meta *meta, const struct meta_r_file *record)
+{
+    if (!meta_path_is_valid(record->path.at, record->path.count))
+        return DFS_BAD_REQUEST;
+    const struct meta_r_file_2 converted = meta_earlier_file(meta->ns, record);
+
+    return apply_file_2(meta, &converted);
+}
+
+static enum dfs_status apply_place(struct dfs_meta *meta, const struct meta_r_place *record)
+{
+    if (!meta_path_is_valid(record->path.at, record->path.count))
+        return DFS_BAD_REQUEST;
+    if (meta_namespace_file(meta->ns, &record->file) == NULL)
+        return DFS_OK; /* it has expired since, and the checkpoint knows */
+    const struct meta_r_place_2 converted = meta_earlier_move(meta->ns, record);
+
+    return apply_place_2(meta, &converted);
 }
 
 static void apply_trashed(struct dfs_meta *meta, const struct meta_r_trashed *record)

@@ -1,5 +1,6 @@
 #include "core/meta/persist/replay.h"
 
+#include "core/env/marks.h"
 #include "core/meta/journal/epochs.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/nodes/table.h"
@@ -154,7 +155,9 @@ void meta_epoch_begin(struct dfs_meta *meta)
                                        .batch_end = META_EPOCH_RUNS,
                                        .ended_ms = meta->served_ms,
                                        .restoring = meta->admits_newer});
-    meta_earlier_migrate(meta, is_new_cluster);
+    if (!is_new_cluster && meta_earlier_is_pending(meta))
+        DFS_MARK(&meta->env, UPGRADE_MIGRATED);
+    meta_append_migration(meta, meta_earlier_first_step(meta, is_new_cluster));
     if (is_new_cluster)
         store_initial_settings(meta);
     if (meta->restored)

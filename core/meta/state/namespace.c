@@ -752,35 +752,6 @@ void meta_namespace_snapshot_drop(struct meta_namespace *ns, struct meta_snapsho
     path_settle(ns, path);
 }
 
-/* The same at each replay, because newer records name the folder by this number. */
-static uint64_t number_implied(const struct meta_namespace *ns, const char *path, size_t path_bytes)
-{
-    uint64_t number = dfs_hash64(0, path, path_bytes) | META_FOLDERS_IMPLIED;
-
-    while (meta_folders_find(&ns->folders, number) != NULL)
-        number = (number + 1) | META_FOLDERS_IMPLIED;
-    return number;
-}
-
-struct meta_place meta_namespace_make(struct meta_namespace *ns, const char *path, size_t path_bytes)
-{
-    struct meta_place place;
-    const char *slash;
-
-    meta_namespace_follow(ns, path, path_bytes, &place);
-    while ((slash = memchr(place.name, '/', place.name_bytes)) != NULL) {
-        struct meta_folder *folder = meta_folders_add(&ns->folders, number_implied(ns, path, (size_t)(slash - path)));
-        const struct meta_place at = {
-            .folder = place.folder, .name = place.name, .name_bytes = (size_t)(slash - place.name)};
-
-        folder->attributes = (struct meta_attributes){.mode = META_MODE_FOLDER, .uid = META_NOBODY, .gid = META_NOBODY};
-        meta_namespace_folder_place(ns, folder, at, false);
-        place = (struct meta_place){
-            .folder = folder->no, .name = slash + 1, .name_bytes = place.name_bytes - at.name_bytes - 1};
-    }
-    return place;
-}
-
 void meta_namespace_expiring(struct meta_namespace *ns, struct meta_version *version)
 {
     DFS_ASSERT(version->trash != 0);

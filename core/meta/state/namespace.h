@@ -362,9 +362,6 @@ void meta_namespace_folder_place(struct meta_namespace *ns, struct meta_folder *
 /* The snapshot is gone, and so is a removed directory that only it has kept. */
 void meta_namespace_snapshot_drop(struct meta_namespace *ns, struct meta_snapshot *snapshot);
 
-/* The place that a path names. Folders that are missing are added, with numbers that follow from their paths: for records that name whole paths. */
-struct meta_place meta_namespace_make(struct meta_namespace *ns, const char *path, size_t path_bytes);
-
 /* A version in the trash is hidden, and can never be restored. */
 void meta_namespace_hide(struct meta_namespace *ns, struct meta_version *version);
 

@@ -2,6 +2,7 @@
 
 #include "core/base/mem.h"
 #include "core/base/minmax.h"
+#include "core/data/store/earlier.h"
 #include "core/env/marks.h"
 
 /* The age of deleted bytes is not stored, and a server may be restarted daily. */
@@ -130,30 +131,13 @@ static void on_all_read(struct data_load *load)
     finish(load, DFS_OK);
 }
 
-/* Release 0.5 resets the logs when it starts. So while they have stamps, it has not written a pack here. */
-static void judge_origin(const struct data_packs *packs, struct data_pack *pack)
-{
-    bool is_later = false;
-
-    if (pack->origin != DATA_ORIGIN_UNSTAMPED || data_pack_is_log(pack->id))
-        return;
-    for (const struct data_pack *log = packs->logs; log < packs->logs + DATA_LOGS; log++) {
-        const bool is_stamped = log->origin == DATA_ORIGIN_OWN;
-
-        if (log->origin == DATA_ORIGIN_UNSTAMPED || (is_stamped && pack->id <= log->stamp.last_unstamped))
-            return;
-        is_later |= is_stamped;
-    }
-    if (is_later)
-        pack->origin = DATA_ORIGIN_FOREIGN;
-}
-
 static void on_entry(struct data_scan *scan, const struct data_entry *entry)
 {
     struct data_load *load = dfs_container_of(scan, struct data_load, scan);
     struct data_pack *pack = scan->pack;
 
-    judge_origin(load->index->packs, pack);
+    if (data_earlier_is_foreign(load->index->packs, pack))
+        pack->origin = DATA_ORIGIN_FOREIGN;
     if (data_pack_is_log(pack->id)) {
         data_pack_note(pack, entry);
     } else if (pack->origin == DATA_ORIGIN_FOREIGN) {

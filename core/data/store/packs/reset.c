@@ -148,7 +148,7 @@ void data_reset_begin(struct data_reset *reset, struct data_pack *log)
     if (reset->erases)
         log->erase_at = DFS_NEVER;
     if (!is_reused) {
-        data_marker_convert(reset->marker, DATA_MARKER_PACKS, &reset->ios, on_marked, reset);
+        data_marker_convert(reset->marker, &reset->ios, on_marked, reset);
         return;
     }
     DFS_MARK(&reset->packs->server->env, PACK_LOG_REUSED);

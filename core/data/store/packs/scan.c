@@ -2,6 +2,7 @@
 
 #include "core/base/cursor.h"
 #include "core/base/minmax.h"
+#include "core/data/store/earlier.h"
 
 /* Each step returns false if the scan waits for the disk, or has ended. */
 
@@ -34,9 +35,8 @@ static bool begin_entries(struct data_scan *scan, const struct data_header *head
 static bool read_stamp(struct data_scan *scan, const struct data_header *header, const uint8_t *bytes)
 {
     struct data_pack *pack = scan->pack;
-    const uint32_t unstamped_bytes = header->index_offset + header->entries * DATA_ENTRY_BYTES + DATA_HEADER_BYTES;
 
-    if (data_pack_is_log(pack->id) ? data_are_zeros(bytes, DATA_STAMP_BYTES) : pack->bytes == unstamped_bytes)
+    if (data_earlier_lacks_stamp(pack, header, bytes))
         pack->origin = DATA_ORIGIN_UNSTAMPED;
     else if (!data_stamp_decode(bytes, header->salt, &pack->stamp))
         return false;

@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "core/meta/state/blockmap.h"
+#include "core/meta/persist/earlier.h"
 
 static struct meta_blockmap map;
 static struct meta_namespace ns;
@@ -188,7 +189,7 @@ static void a_block_takes_less_than_290_bytes_with_its_file_and_its_path(void **
         (void)snprintf(path, sizeof path, "home/user%03u/project%02u/p%04u/%07u.dat", i / 10 % 1000, i / 10 % 100,
                        i / 10, i);
         assert_int_equal(strlen(path), 40);
-        meta_namespace_place(&ns, version, meta_namespace_make(&ns, path, strlen(path)), i + 1);
+        meta_namespace_place(&ns, version, meta_earlier_place(&ns, path, strlen(path)), i + 1);
         add(&version->file, 1);
         for (uint16_t k = 0; k < 3; k++)
             (void)meta_blockmap_put(&map, meta_file_at(&version->file, 0), (uint16_t)((i + k) % 20), 0);

@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "core/base/list.h"
+#include "core/meta/persist/earlier.h"
 #include "core/meta/state/namespace.h"
 #include "core/meta/state/walk.h"
 
@@ -56,12 +57,12 @@ static struct meta_version *add(unsigned number)
 
 static void place(struct meta_version *version, const char *path, uint64_t number)
 {
-    meta_namespace_place(&ns, version, meta_namespace_make(&ns, path, strlen(path)), number);
+    meta_namespace_place(&ns, version, meta_earlier_place(&ns, path, strlen(path)), number);
 }
 
 static void trash(struct meta_version *version, const char *path, uint64_t removed_ms)
 {
-    meta_namespace_trash(&ns, version, meta_namespace_make(&ns, path, strlen(path)), version->version, removed_ms,
+    meta_namespace_trash(&ns, version, meta_earlier_place(&ns, path, strlen(path)), version->version, removed_ms,
                          removed_ms * DFS_MILLISECONDS);
 }
 
