@@ -26,8 +26,6 @@ static void recommend(const struct dfs_daemon_start *start, const struct dfs_rec
 {
     int64_t value;
 
-    if (recommendation->value == NULL)
-        return;
     const struct dfs_conf_key *row = dfs_recommended_setting(recommendation, &value);
 
     for (uint32_t i = 0; i < DFS_META_SETTING_COUNT; i++) {

@@ -204,7 +204,6 @@ enum dfs_mount_mode { DFS_MOUNT_PRIVATE, DFS_MOUNT_POSIX };
     (DFS_FEATURE_EXTENTS | DFS_FEATURE_SNAPSHOTS | DFS_FEATURE_FORMAT_7 | DFS_FEATURE_PACKS | DFS_FEATURE_FORMAT_8 | \
      DFS_FEATURE_STREAM | DFS_FEATURE_ERASURE)
 #define DFS_FEATURES_ALL (DFS_FEATURES_ALWAYS | DFS_FEATURE_ACLS | DFS_FEATURE_STREAM_PAIR)
-#define DFS_FEATURES_DEFAULT (DFS_FEATURE_EXTENTS | DFS_FEATURE_SNAPSHOTS | DFS_FEATURE_FORMAT_7) /* of 0.6 */
 
 /* Flags of a control host. WITNESS: it runs only etcd. PRIMARY: its auth server is the primary. JOINING: it has not
  * started its servers yet. LEAVING: it is being removed. Other bits are stored for the control agents. */
