@@ -241,8 +241,8 @@ static int growth_measure(uint64_t files)
     static struct timed_server large;
 
     timed_calibrate();
-    timed_start(&small, 0);
-    timed_start(&large, 0);
+    timed_start(&small);
+    timed_start(&large);
     for (unsigned turn = 0; turn < GROWTH_TURNS; turn++) {
         server_fill(&small, files / GROWTH_TURNS);
         server_fill(&large, files / GROWTH_TURNS * GROWTH_FACTOR);

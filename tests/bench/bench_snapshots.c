@@ -220,8 +220,8 @@ int main(int argc, char **argv)
         return 2;
     }
     timed_calibrate();
-    timed_start(&plain, DFS_FEATURES_DEFAULT);
-    timed_start(&server, DFS_FEATURES_DEFAULT);
+    timed_start(&plain);
+    timed_start(&server);
     reconnect();
     measure_outside(files);
     measure_change("creating", "kept", false);

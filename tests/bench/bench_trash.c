@@ -53,7 +53,7 @@ int main(int argc, char **argv)
         return 2;
     }
     timed_calibrate();
-    timed_start(&server, DFS_FEATURES_DEFAULT);
+    timed_start(&server);
     timed_charge(&server);
     struct nodes_rig *n = &server.rig.c.n;
     dfs_time_ns (*const timed_step)(void *, const struct dfs_event *) = n->f.step;

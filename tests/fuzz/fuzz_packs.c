@@ -90,6 +90,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
     rig_init(&rig);
     rig.config.bounds.log_bytes = FILE_BYTES;
+    rig.config.packed_bytes_max = DFS_BLOCK_BYTES_MIN - 1;
     const uint32_t choices = take(&in, 1);
 
     for (uint32_t id = FILES, rest = choices; id > 0; id--, rest /= STAMPINGS)

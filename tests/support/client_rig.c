@@ -10,6 +10,7 @@
 #include "core/base/crc32c.h"
 #include "core/base/seal.h"
 #include "core/wire/grant.h"
+#include "core/wire/version.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -440,11 +441,20 @@ static void on_get_open(struct client_rig *r, dfs_conn conn, const struct fake_m
     fake_receive(&r->f, conn, m->request, DFS_MSG_GET_PLAN, &sealed, NULL, 0);
 }
 
+static void welcome(struct client_rig *r, dfs_conn conn, const struct fake_message *m)
+{
+    fake_receive(&r->f, conn, m->request, DFS_MSG_WELCOME, &(struct dfs_m_welcome){.version = DFS_PROTOCOL_MOST}, NULL,
+                 0);
+}
+
 static void on_meta(struct client_rig *r, dfs_conn conn, const struct fake_message *m)
 {
     switch (m->number) {
     case DFS_MSG_HELLO:
-        client_rig_status(r, conn, m->request, r->hello_status, "hello");
+        if (r->hello_status == DFS_OK)
+            welcome(r, conn, m);
+        else
+            client_rig_status(r, conn, m->request, r->hello_status, "hello");
         return;
     case DFS_MSG_PUT_OPEN:
         on_put_open(r, conn, m);
@@ -682,7 +692,7 @@ static void on_data(struct client_rig *r, dfs_conn conn, struct rig_node *node, 
 {
     switch (m->number) {
     case DFS_MSG_HELLO:
-        client_rig_status(r, conn, m->request, DFS_OK, "");
+        welcome(r, conn, m);
         return;
     case DFS_MSG_BLOCK_WRITE:
         on_block_write(r, conn, node, m);

@@ -13,6 +13,7 @@
 #include "core/auth/token_jwt.h"
 #include "core/base/crc32c.h"
 #include "core/meta/access/hello.h"
+#include "core/wire/version.h"
 
 #define RECEIPTS_PAGE 256
 
@@ -119,7 +120,7 @@ dfs_conn crig_connect(struct clients_rig *r, unsigned client)
 
 enum dfs_status crig_hello(struct clients_rig *r, dfs_conn conn, const char *token)
 {
-    const struct dfs_m_hello hello = {.version = DFS_PROTOCOL_1, .token = dfs_text_of(token)};
+    const struct dfs_m_hello hello = dfs_version_hello(dfs_text_of(token), 0);
 
     (void)crig_ask(r, conn, DFS_MSG_HELLO, &hello);
     return r->status;

@@ -2,6 +2,7 @@
 
 #include "core/base/crc32c.h"
 #include "core/data/data_internal.h"
+#include "core/wire/version.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -110,7 +111,9 @@ void rig_restart(struct data_rig *r, bool fresh)
 void rig_joined(struct data_rig *r, uint64_t incarnation)
 {
     struct dfs_w_grant_key keys[2] = {{.key_id = RIG_KEY_ID - 1}, {.key_id = RIG_KEY_ID}};
-    struct dfs_m_joined joined = {.incarnation = incarnation,
+    struct dfs_m_joined joined = {.is_extended = true,
+                                  .version = DFS_PROTOCOL_MOST,
+                                  .incarnation = incarnation,
                                   .epoch = r->epoch,
                                   .interval_ns = RIG_INTERVAL,
                                   .journal = r->journal,
@@ -231,14 +234,13 @@ void rig_keep_alive(struct data_rig *r, dfs_duration_ns length)
 
 static dfs_conn accept_and_hello(struct data_rig *r, const struct dfs_peer *peer)
 {
-    const struct dfs_m_hello hello = {.version = DFS_PROTOCOL_1, .token = dfs_text_of("")};
+    const struct dfs_m_hello hello = dfs_version_hello(dfs_text_of(""), 0);
     const dfs_conn conn = fake_accept(&r->f, peer);
     struct fake_message m;
 
     fake_receive(&r->f, conn, 1, DFS_MSG_HELLO, &hello, NULL, 0);
-    m = fake_expect(&r->f, conn, DFS_MSG_STATUS);
+    m = fake_expect(&r->f, conn, DFS_MSG_WELCOME);
     assert_int_equal(m.request, 1);
-    assert_int_equal(m.body->status.status, DFS_OK);
     r->request = 1;
     return conn;
 }

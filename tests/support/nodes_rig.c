@@ -11,6 +11,7 @@
 
 #include "core/base/mem.h"
 #include "core/meta/server/parked.h"
+#include "core/wire/version.h"
 
 #define PAGE_BLOCKS 100
 #define REQUEST_JOIN 4
@@ -161,7 +162,9 @@ struct dfs_m_join nrig_join_message(const struct nodes_rig *r, unsigned n)
     const struct nrig_node *node = &r->nodes[n];
 
     return (struct dfs_m_join){
-        .version = DFS_PROTOCOL_1,
+        .is_extended = true,
+        .least = DFS_PROTOCOL_MOST,
+        .most = DFS_PROTOCOL_MOST,
         .cluster = r->config.cluster,
         .node = node->id,
         .boot = node->boot,
@@ -171,6 +174,9 @@ struct dfs_m_join nrig_join_message(const struct nodes_rig *r, unsigned n)
         .free_bytes = node->free_bytes,
         .journal_seen = node->journal_seen,
         .store_lost = node->store_lost,
+        .name = dfs_text_of(node->name),
+        .host = dfs_text_of(node->host),
+        .filesystem = node->filesystem,
     };
 }
 
@@ -231,25 +237,7 @@ enum dfs_status nrig_join(struct nodes_rig *r, unsigned n)
 
     if (r->nodes[n].conn == 0 || fake_conn_of(&r->f, r->nodes[n].conn)->closed)
         nrig_connect(r, n);
-    const struct dfs_m_join named = {.is_extended = true,
-                                     .least = 1,
-                                     .most = DFS_PROTOCOL_5,
-                                     .cluster = join.cluster,
-                                     .node = join.node,
-                                     .boot = join.boot,
-                                     .addr = join.addr,
-                                     .zone = join.zone,
-                                     .capacity_bytes = join.capacity_bytes,
-                                     .free_bytes = join.free_bytes,
-                                     .store_lost = join.store_lost,
-                                     .name = dfs_text_of(r->nodes[n].name),
-                                     .host = dfs_text_of(r->nodes[n].host),
-                                     .filesystem = r->nodes[n].filesystem};
-
-    if (r->nodes[n].name[0] != '\0')
-        ask(r, n, REQUEST_JOIN, DFS_MSG_JOIN, &named);
-    else
-        ask(r, n, REQUEST_JOIN, DFS_MSG_JOIN, &join);
+    ask(r, n, REQUEST_JOIN, DFS_MSG_JOIN, &join);
     nrig_await_probe(r, n);
     return take_joined(r, n);
 }

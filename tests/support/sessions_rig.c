@@ -1,4 +1,5 @@
 #include "tests/support/sessions_rig.h"
+#include "core/wire/version.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -21,8 +22,7 @@ void mount_connect(struct fake_mount *mount)
     char token[DFS_TOKEN_BYTES_MAX + 1];
 
     crig_token(rig, mount->client, mount->scope, rig->n.f.wall / DFS_SECONDS + DFS_TOKEN_LIFETIME_S_MAX, token);
-    const struct dfs_m_hello hello = {
-        .is_extended = true, .least = DFS_PROTOCOL_6, .most = DFS_PROTOCOL_MOST, .token = dfs_text_of(token)};
+    const struct dfs_m_hello hello = dfs_version_hello(dfs_text_of(token), 0);
 
     mount->conn = crig_connect(rig, mount->client);
     assert_int_equal(ask(mount, DFS_MSG_HELLO, &hello), DFS_OK);

@@ -26,7 +26,7 @@ struct fake_mount {
     enum dfs_durability durability; /* of its uploads */
 };
 
-/* Connects with protocol 6, and opens a session. */
+/* Connects, and opens a session. */
 struct fake_mount mount_start(struct clients_rig *rig, unsigned client, const char *scope);
 void mount_connect(struct fake_mount *mount); /* again, after a restart or a long silence */
 enum dfs_status mount_open_session(struct fake_mount *mount, bool is_mount);

@@ -80,12 +80,11 @@ void timed_init(struct timed_server *server)
     charged = server;
 }
 
-void timed_start(struct timed_server *server, uint32_t features)
+void timed_start(struct timed_server *server)
 {
     struct nodes_rig *n = &server->rig.c.n;
 
     timed_init(server);
-    n->config.initial_features = features;
     crig_start(&server->rig.c, TIMED_NODES);
     server->client = crig_client(&server->rig.c, 1, "rw:/");
     fake_attach(&n->f, n->meta, timed_step);

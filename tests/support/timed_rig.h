@@ -30,7 +30,7 @@ void timed_charge(struct timed_server *server);
 
 void timed_init(struct timed_server *server);
 /* Also starts it with a client, and begins to time its steps. */
-void timed_start(struct timed_server *server, uint32_t features);
+void timed_start(struct timed_server *server);
 
 /* Stores a file of 4 KiB: PUT_OPEN, a report from three data servers, and PUT_COMMIT. Exits if that fails. */
 void timed_put(struct timed_server *server, const char *path);

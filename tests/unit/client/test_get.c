@@ -267,48 +267,6 @@ static const enum dfs_status token_refusals[] = {
     DFS_TOKEN_WRONG_ISSUER, DFS_TOKEN_WRONG_AUDIENCE, DFS_TOKEN_REVOKED, DFS_DENIED,        DFS_GRANT_EXPIRED,
     DFS_GRANT_INVALID,      DFS_STALE_INCARNATION,    DFS_RATE_LIMITED,  DFS_BAD_REQUEST,   DFS_FENCED};
 
-static uint32_t hello_request;
-
-/* At the first BLOCK_READ the connection to metadata breaks, and the grant has expired. The next HELLO waits for the test. */
-static bool asks_by_id(struct client_rig *r, dfs_conn conn, struct rig_node *node, const struct fake_message *m)
-{
-    const struct dfs_m_welcome welcome = {.version = DFS_PROTOCOL_5};
-
-    if (m->type == DFS_TYPE_HELLO_2) {
-        hello_request = m->request;
-        if (r->story == 0)
-            fake_receive(&r->f, conn, m->request, DFS_MSG_WELCOME, &welcome, NULL, 0);
-        return true;
-    }
-    if (m->number == DFS_MSG_GET_OPEN)
-        assert_int_equal(m->type, DFS_TYPE_GET_OPEN_2);
-    if (m->number != DFS_MSG_BLOCK_READ || r->story++ > 0)
-        return false;
-    (void)node;
-    client_rig_status(r, conn, m->request, DFS_GRANT_EXPIRED, "");
-    client_rig_reset(r, DFS_ROLE_META, NULL);
-    return true;
-}
-
-/* Another file may be at the path by now. */
-static void a_file_that_is_read_by_its_id_is_never_asked_for_by_its_path(void **state)
-{
-    struct client_rig *r = *state;
-    const struct dfs_m_welcome welcome = {.version = DFS_PROTOCOL_5};
-    struct dfs_client_get get = client_rig_get_of("a/one");
-
-    client_rig_have(r, 4096);
-    get.file = r->file.id;
-    r->on_message = asks_by_id;
-    client_rig_do(r, 1, DFS_CLIENT_GET, &get);
-    client_rig_pass(r, DFS_SECONDS);
-    assert_int_equal(r->results[1].count, 0);
-    fake_receive(&r->f, client_rig_conn(r, DFS_ROLE_META, NULL), hello_request, DFS_MSG_WELCOME, &welcome, NULL, 0);
-    client_rig_pass(r, DFS_SECONDS);
-    assert_ok(r, 1);
-    client_rig_check_sink(r, 0, 4096);
-}
-
 /* Its clock or its keys may be wrong, and the others have good copies. The first server is drawn at random, so several
  * files are read. */
 static void another_copy_is_read_when_one_data_server_refuses(void **state)
@@ -624,7 +582,6 @@ int main(void)
         STORY(invalid_plans_fail_the_get),
         STORY(silent_servers_are_asked_until_one_answers),
         STORY(a_block_may_get_stuck_at_a_server_that_answers_others),
-        STORY(a_file_that_is_read_by_its_id_is_never_asked_for_by_its_path),
         STORY(another_copy_is_read_when_one_data_server_refuses),
         STORY(clocks_of_two_data_servers_are_wrong_and_the_third_is_read),
         STORY(an_expired_token_is_reported),

@@ -1,7 +1,6 @@
-/* The fields for the S3 gateway reach the metadata server in every attempt, and never reach an older one. */
+/* The fields for the S3 gateway reach the metadata server in every attempt. */
 #include "tests/unit/client/stories.h"
 
-static uint16_t version;
 static enum dfs_status commit_loss;    /* the answer to the next commit, unless it is OK */
 static enum dfs_status resume_refusal; /* likewise for a PUT_OPEN that resumes */
 static char committed[16];             /* the value of the last commit's property */
@@ -12,10 +11,7 @@ static bool serve(struct client_rig *r, dfs_conn conn, struct rig_node *node, co
     const struct dfs_m_put_commit *commit = &m->body->put_commit;
     enum dfs_status status = DFS_OK;
 
-    if (m->number == DFS_MSG_HELLO && node == NULL) {
-        fake_receive(&r->f, conn, m->request, DFS_MSG_WELCOME, &(struct dfs_m_welcome){.version = version}, NULL, 0);
-        return true;
-    }
+    (void)node;
     if (m->number == DFS_MSG_PUT_OPEN) {
         assert_true(open->is_object && open->discards && dfs_text_equal(open->required, dfs_text_of("b/")) &&
                     dfs_text_equal(open->consumed, dfs_text_of("u")));
@@ -38,7 +34,6 @@ static struct dfs_client_put object(struct client_rig *r, uint64_t bytes)
     static const struct dfs_w_property etag = {{"s3.etag", 7}, {"first", 5}};
     struct dfs_client_put put = client_rig_put_of(r, "b/k", bytes);
 
-    version = DFS_PROTOCOL_7;
     commit_loss = resume_refusal = DFS_OK;
     r->on_message = serve;
     r->source_bytes = bytes;
@@ -108,23 +103,6 @@ static void a_refused_object_is_not_committed(void **state)
     assert_true(r->results[3].may_be_committed);
 }
 
-static void an_older_server_gets_no_objects(void **state)
-{
-    struct client_rig *r = *state;
-    const struct dfs_client_put put = object(r, 1000);
-
-    version = DFS_PROTOCOL_6;
-    client_rig_do(r, 1, DFS_CLIENT_PUT, &put);
-    client_rig_do(r, 2, DFS_CLIENT_CLONE, &(struct dfs_client_clone){.put = put});
-    client_rig_do(r, 3, DFS_CLIENT_LOOK, &(struct dfs_m_look){.is_object = 1});
-    client_rig_do(r, 4, DFS_CLIENT_MAKE, &(struct dfs_m_make){.kind = DFS_KIND_FOLDER, .required = dfs_text_of("b/")});
-    client_rig_do(r, 5, DFS_CLIENT_UNLINK, &(struct dfs_m_unlink){.kind = DFS_KIND_FILE, .discards = 1});
-    client_rig_do(r, 6, DFS_CLIENT_LIST_OBJECTS, &(struct dfs_m_list_objects){.limit = 1});
-    for (uint64_t id = 1; id <= 6; id++)
-        assert_status(r, id, DFS_REFUSED);
-    assert_int_equal(r->asked[DFS_MSG_PUT_OPEN], 0);
-}
-
 static void invalid_fields_are_refused_before_anything_is_sent(void **state)
 {
     static char large[DFS_PROPERTIES_BYTES_MAX];
@@ -155,7 +133,6 @@ int main(void)
         STORY(a_restarted_upload_has_the_same_fields),
         STORY(a_growing_upload_copies_its_last_properties),
         STORY(a_refused_object_is_not_committed),
-        STORY(an_older_server_gets_no_objects),
         STORY(invalid_fields_are_refused_before_anything_is_sent),
     };
 

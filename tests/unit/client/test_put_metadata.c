@@ -1,5 +1,6 @@
 /* PUT when metadata loses the upload, refuses, restarts or is silent, and when answers are invalid. */
 #include "tests/unit/client/stories.h"
+#include "core/wire/version.h"
 
 /* Metadata ------------------------------------------------------------------------------------------------------------------- */
 

@@ -89,11 +89,11 @@ static void each_question_gets_its_answer(void **state)
 
 #define LOST_MARK 0xf123456789abcdef
 
-/* `story` is the protocol version of metadata. Each HELLO is answered only when the test asks for it. */
+/* Each HELLO is answered only when the test asks for it. */
 static dfs_conn hello_conn;
 static uint32_t hello_request;
 
-static bool of_a_version(struct client_rig *r, dfs_conn conn, struct rig_node *node, const struct fake_message *m)
+static bool holds_hello(struct client_rig *r, dfs_conn conn, struct rig_node *node, const struct fake_message *m)
 {
     const struct dfs_m_health_done health = {.is_extended = true, .health = dfs_text_of("well"), .backup_ms = 9};
     const struct dfs_m_backup_files files = {.position = 5};
@@ -108,15 +108,12 @@ static bool of_a_version(struct client_rig *r, dfs_conn conn, struct rig_node *n
         hello_request = m->request;
         return true;
     case DFS_TYPE_HEALTH_2:
-        assert_int_equal(r->story, DFS_PROTOCOL_5);
         fake_receive(&r->f, conn, m->request, DFS_MSG_HEALTH_DONE, &health, NULL, 0);
         return true;
     case DFS_MSG_BACKUP:
-        assert_int_equal(r->story, DFS_PROTOCOL_5);
         fake_receive(&r->f, conn, m->request, DFS_MSG_BACKUP_FILES, &files, NULL, 0);
         return true;
     case DFS_MSG_LOST:
-        assert_int_equal(r->story, DFS_PROTOCOL_5);
         assert_int_equal(m->body->lost.after, LOST_MARK - 1);
         fake_receive(&r->f, conn, m->request, DFS_MSG_LOST_PAGE, &lost, NULL, 0);
         return true;
@@ -131,7 +128,6 @@ static bool of_a_version(struct client_rig *r, dfs_conn conn, struct rig_node *n
         fake_receive(&r->f, conn, m->request, DFS_MSG_CHANGED, &changed, NULL, 0);
         return true;
     case DFS_MSG_LOST_REMOVE:
-        assert_int_equal(r->story, DFS_PROTOCOL_5);
         assert_int_equal(m->body->lost_remove.mark, LOST_MARK);
         assert_false(dfs_id_is_zero(&m->body->lost_remove.operation));
         fake_receive(&r->f, conn, m->request, DFS_MSG_CHANGED, &changed, NULL, 0);
@@ -143,33 +139,23 @@ static bool of_a_version(struct client_rig *r, dfs_conn conn, struct rig_node *n
 
 static void answer_hello(struct client_rig *r)
 {
-    const struct dfs_m_welcome welcome = {.version = (uint16_t)r->story};
+    const struct dfs_m_welcome welcome = {.version = DFS_PROTOCOL_MOST};
 
     fake_receive(&r->f, hello_conn, hello_request, DFS_MSG_WELCOME, &welcome, NULL, 0);
     client_rig_run(r);
 }
 
-/* Older metadata would close the connection at an unknown question. So the client asks it only when the version is
- * known. */
-static void new_questions_wait_for_the_version(void **state)
+static void requests_to_a_single_server_do_not_wait_for_its_welcome(void **state)
 {
     struct client_rig *r = *state;
-    const struct dfs_m_stat path = {.path = dfs_text_of("a/one"), .first_block = 5};
 
-    r->on_message = of_a_version;
-    r->story = DFS_PROTOCOL_5;
+    r->on_message = holds_hello;
     client_rig_do(r, 1, DFS_CLIENT_HEALTH, NULL);
     client_rig_do(r, 2, DFS_CLIENT_BACKUP, NULL);
-    client_rig_do(r, 3, DFS_CLIENT_STAT, &path);
-    assert_int_equal(r->results[1].count + r->results[2].count, 0);
-    assert_int_equal(r->results[3].count, 1); /* an old question does not wait */
-    answer_hello(r);
     assert_ok(r, 1);
     assert_ok(r, 2);
     assert_int_equal(r->results[1].number, DFS_MSG_HEALTH_DONE);
     assert_int_equal(r->results[2].number, DFS_MSG_BACKUP_FILES);
-    client_rig_do(r, 4, DFS_CLIENT_BACKUP, NULL); /* from now on it is sent at once */
-    assert_ok(r, 4);
 }
 
 static void lost_blocks_are_listed_and_removed_by_mark(void **state)
@@ -178,8 +164,7 @@ static void lost_blocks_are_listed_and_removed_by_mark(void **state)
     const struct dfs_m_lost from = {.after = LOST_MARK - 1};
     const struct dfs_m_lost_remove order = {.mark = LOST_MARK};
 
-    r->on_message = of_a_version;
-    r->story = DFS_PROTOCOL_5;
+    r->on_message = holds_hello;
     client_rig_do(r, 1, DFS_CLIENT_LOST, &from);
     client_rig_do(r, 2, DFS_CLIENT_LOST_REMOVE, &order);
     answer_hello(r);
@@ -193,8 +178,7 @@ static void the_trash_is_listed_and_emptied(void **state)
 {
     struct client_rig *r = *state;
 
-    r->on_message = of_a_version;
-    r->story = DFS_PROTOCOL_5;
+    r->on_message = holds_hello;
     client_rig_do(r, 1, DFS_CLIENT_TRASH, &(struct dfs_m_trash){.prefix = dfs_text_of("a/"), .after = 7});
     client_rig_do(r, 2, DFS_CLIENT_PURGE, &(struct dfs_m_purge){.path = dfs_text_of("a/one"), .version = 3});
     answer_hello(r);
@@ -202,25 +186,6 @@ static void the_trash_is_listed_and_emptied(void **state)
     assert_int_equal(r->results[1].number, DFS_MSG_TRASH_PAGE);
     assert_ok(r, 2);
     assert_int_equal(r->results[2].number, DFS_MSG_CHANGED);
-}
-
-static void older_metadata_gets_only_questions_that_it_knows(void **state)
-{
-    struct client_rig *r = *state;
-
-    r->on_message = of_a_version;
-    r->story = 1;
-    client_rig_do(r, 1, DFS_CLIENT_HEALTH, NULL);
-    client_rig_do(r, 2, DFS_CLIENT_BACKUP, NULL);
-    answer_hello(r);
-    assert_ok(r, 1);
-    assert_int_equal(r->results[1].number, DFS_MSG_HEALTH_DONE);
-    assert_status(r, 2, DFS_REFUSED);
-    assert_words(r, 2, "too old");
-    client_rig_do(r, 3, DFS_CLIENT_LOST, &(struct dfs_m_lost){.after = 0});
-    assert_status(r, 3, DFS_REFUSED);
-    assert_words(r, 3, "too old");
-    assert_int_equal(r->f.conns_count, 1);
 }
 
 /* Takes the second STAT, and never answers it. */
@@ -259,7 +224,7 @@ static bool closes_at_hello(struct client_rig *r, dfs_conn conn, struct rig_node
         return true;
     }
     if (m->type == DFS_TYPE_HELLO_2) {
-        const struct dfs_m_welcome welcome = {.version = DFS_PROTOCOL_5};
+        const struct dfs_m_welcome welcome = {.version = DFS_PROTOCOL_MOST};
 
         fake_receive(&r->f, conn, m->request, DFS_MSG_WELCOME, &welcome, NULL, 0);
         return true;
@@ -273,7 +238,7 @@ static bool closes_at_hello(struct client_rig *r, dfs_conn conn, struct rig_node
     return answer_all(r, conn, node, m);
 }
 
-static void metadata_that_restarts_is_not_taken_for_older_metadata(void **state)
+static void a_server_that_closes_at_hello_gets_the_same_one_again(void **state)
 {
     struct client_rig *r = *state;
 
@@ -282,49 +247,6 @@ static void metadata_that_restarts_is_not_taken_for_older_metadata(void **state)
     client_rig_do(r, 1, DFS_CLIENT_BACKUP, NULL);
     client_rig_pass(r, 5 * DFS_SECONDS);
     assert_ok(r, 1);
-}
-
-/* Closes the connection at the first HELLO_2. HELLO is answered only when the test asks for it. */
-static bool restarts_once(struct client_rig *r, dfs_conn conn, struct rig_node *node, const struct fake_message *m)
-{
-    if (m->type == DFS_TYPE_HELLO) {
-        hello_conn = conn;
-        hello_request = m->request;
-        return true;
-    }
-    assert_int_not_equal(conn, hello_conn);
-    return closes_at_hello(r, conn, node, m);
-}
-
-static void metadata_that_knows_hello_2_gets_no_request_in_version_1(void **state)
-{
-    const struct dfs_m_stat path = {.path = dfs_text_of("a/one")};
-    const struct dfs_m_status ok = {.status = DFS_OK, .words = dfs_text_of(DFS_WORDS_KNOWS_HELLO_2)};
-    struct client_rig *r = *state;
-
-    hello_conn = 0;
-    r->on_message = restarts_once;
-    r->story = 1;
-    client_rig_do(r, 1, DFS_CLIENT_STAT, &path);
-    client_rig_pass(r, DFS_SECONDS);
-    assert_int_not_equal(hello_conn, 0);
-    fake_receive(&r->f, hello_conn, hello_request, DFS_MSG_STATUS, &ok, NULL, 0);
-    client_rig_pass(r, 5 * DFS_SECONDS);
-    assert_ok(r, 1);
-}
-
-static void metadata_that_closes_at_each_hello_2_is_older(void **state)
-{
-    struct client_rig *r = *state;
-
-    r->on_message = closes_at_hello;
-    r->story = 1000;
-    client_rig_do(r, 1, DFS_CLIENT_BACKUP, NULL);
-    client_rig_pass(r, 10 * DFS_SECONDS);
-    assert_status(r, 1, DFS_REFUSED);
-    client_rig_do(r, 2, DFS_CLIENT_HEALTH, NULL);
-    assert_ok(r, 2);
-    assert_int_equal(r->results[2].number, DFS_MSG_HEALTH_DONE);
 }
 
 static struct dfs_id seen[4];
@@ -467,14 +389,11 @@ int main(void)
         STORY(invalid_paths_are_refused_by_the_client),
         STORY(a_question_can_be_cancelled),
         STORY(a_thousand_questions_share_a_window),
-        STORY(new_questions_wait_for_the_version),
+        STORY(requests_to_a_single_server_do_not_wait_for_its_welcome),
         STORY(lost_blocks_are_listed_and_removed_by_mark),
         STORY(the_trash_is_listed_and_emptied),
-        STORY(older_metadata_gets_only_questions_that_it_knows),
         STORY(a_request_that_got_lost_is_sent_again),
-        STORY(metadata_that_restarts_is_not_taken_for_older_metadata),
-        STORY(metadata_that_knows_hello_2_gets_no_request_in_version_1),
-        STORY(metadata_that_closes_at_each_hello_2_is_older),
+        STORY(a_server_that_closes_at_hello_gets_the_same_one_again),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,6 @@
 /* HELLO_2: a data server and its peer agree on a protocol version. */
 #include "tests/support/data_rig.h"
+#include "core/wire/version.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -47,7 +48,7 @@ static uint16_t agreed(dfs_conn conn)
 static void the_highest_common_version_is_used(void **state)
 {
     (void)state;
-    assert_int_equal(fake_expect(&r.f, offer(1, 4), DFS_MSG_STATUS).body->status.status, DFS_OK); /* version 1 */
+    assert_int_equal(fake_expect(&r.f, offer(1, 8), DFS_MSG_STATUS).body->status.status, DFS_BAD_REQUEST);
     assert_int_equal(agreed(offer(1, DFS_PROTOCOL_MOST + 1)), DFS_PROTOCOL_MOST);
 }
 
@@ -60,6 +61,16 @@ static void a_peer_without_a_common_version_is_refused(void **state)
     assert_true(fake_conn_of(&r.f, conn)->closed);
 }
 
+static void the_previous_release_greets_without_a_range_and_gets_a_status(void **state)
+{
+    const struct dfs_peer peer = {.kind = DFS_PEER_NODE, .role = DFS_ROLE_DATA, .node = r.nodes[1]};
+    const dfs_conn conn = fake_accept(&r.f, &peer);
+
+    (void)state;
+    fake_receive(&r.f, conn, 1, DFS_MSG_HELLO, &(struct dfs_m_hello){.version = 1}, NULL, 0);
+    assert_int_equal(fake_expect(&r.f, conn, DFS_MSG_STATUS).body->status.status, DFS_OK);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 /* Tier: quick. */
@@ -68,6 +79,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(the_highest_common_version_is_used),
         TEST(a_peer_without_a_common_version_is_refused),
+        TEST(the_previous_release_greets_without_a_range_and_gets_a_status),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -56,7 +56,7 @@ static void test_join_has_identity_room_and_journal_position(void **state)
     assert_false(dfs_id_is_zero(&join.boot));
     assert_int_equal(join.addr.port, 7000);
     assert_int_equal(join.capacity_bytes, 1000000000);
-    assert_int_equal(join.least, DFS_PROTOCOL_1);
+    assert_int_equal(join.least, DFS_PROTOCOL_PREVIOUS);
     assert_int_equal(join.most, DFS_PROTOCOL_MOST);
     assert_false(dfs_data_is_joined(r.data));
     rig_close(&r);
@@ -201,7 +201,7 @@ static void joined_2(struct data_rig *r, uint64_t incarnation, uint64_t mark, ui
     const struct fake_message join = fake_expect(&r->f, r->control, DFS_MSG_JOIN);
     struct dfs_w_grant_key key = {.key_id = 1};
     const struct dfs_m_joined message = {.is_extended = true,
-                                         .version = DFS_PROTOCOL_5,
+                                         .version = DFS_PROTOCOL_MOST,
                                          .incarnation = incarnation,
                                          .epoch = r->epoch,
                                          .mark = mark,
@@ -233,81 +233,6 @@ static void test_a_journal_without_changes_is_not_remembered(void **state)
     fake_disk_run(&r.f);
     assert_int_equal(fake_disk_count(&r.f, "seen-"), 1);
     assert_non_null(fake_disk_file(&r.f, "seen-0000000000002001-00000000000000cd"));
-    rig_close(&r);
-}
-
-/* Metadata that closes the connection at JOIN_2 may be of version 1, which compares positions only. Metadata that has
- * sent a mark is newer, and must never get the old JOIN: a copy of its journal that was started twice would have higher
- * positions. */
-static void test_a_known_mark_is_never_left_out(void **state)
-{
-    for (unsigned marked = 0; marked < 2; marked++) {
-        struct data_rig r;
-
-        (void)state;
-        up(&r);
-        if (marked == 1)
-            fake_disk_put(&r.f, "seen-0000000000001389-00000000000000ab", "", 0);
-        rig_restart(&r, false);
-        fake_open(&r.f, r.control);
-        assert_int_equal(fake_expect(&r.f, r.control, DFS_MSG_JOIN).type, DFS_TYPE_JOIN_2);
-        fake_closed(&r.f, r.control, DFS_UNREACHABLE);
-        reconnect(&r);
-        fake_open(&r.f, r.control);
-        assert_int_equal(fake_sent(&r.f, r.control).type, marked == 1 ? (int)DFS_TYPE_JOIN_2 : DFS_MSG_HELLO);
-        rig_close(&r);
-    }
-}
-
-/* Metadata closes the connection at the first JOIN_2, and answers HELLO on the next one like this. */
-static void close_and_answer_hello(struct data_rig *r, enum dfs_status status, const char *words)
-{
-    const struct dfs_m_status answer = {.status = (uint8_t)status, .words = dfs_text_of(words)};
-
-    rig_init(r);
-    rig_start(r);
-    fake_open(&r->f, r->control);
-    fake_closed(&r->f, r->control, DFS_UNREACHABLE);
-    reconnect(r);
-    fake_open(&r->f, r->control);
-    const uint32_t request = fake_expect(&r->f, r->control, DFS_MSG_HELLO).request;
-
-    assert_int_equal(fake_sent(&r->f, r->control).number, 0);
-    fake_receive(&r->f, r->control, request, DFS_MSG_STATUS, &answer, NULL, 0);
-}
-
-static void test_only_old_metadata_gets_the_old_join(void **state)
-{
-    struct data_rig r;
-
-    (void)state;
-    close_and_answer_hello(&r, DFS_OK, DFS_WORDS_KNOWS_HELLO_2);
-    assert_int_equal(fake_expect(&r.f, r.control, DFS_MSG_JOIN).type, DFS_TYPE_JOIN_2);
-    rig_close(&r);
-
-    close_and_answer_hello(&r, DFS_OK, "");
-    assert_int_equal(fake_expect(&r.f, r.control, DFS_MSG_JOIN).type, DFS_TYPE_JOIN);
-    rig_close(&r);
-
-    close_and_answer_hello(&r, DFS_UNAVAILABLE, "this metadata server is a standby");
-    reconnect(&r);
-    fake_open(&r.f, r.control);
-    assert_int_equal(fake_expect(&r.f, r.control, DFS_MSG_JOIN).type, DFS_TYPE_JOIN_2);
-    rig_close(&r);
-}
-
-/* Metadata may have been upgraded. */
-static void test_the_join_after_an_old_one_is_join_2(void **state)
-{
-    struct data_rig r;
-
-    (void)state;
-    close_and_answer_hello(&r, DFS_OK, "");
-    rig_joined(&r, r.incarnations[0]);
-    fake_closed(&r.f, r.control, DFS_UNREACHABLE);
-    reconnect(&r);
-    fake_open(&r.f, r.control);
-    assert_int_equal(fake_expect(&r.f, r.control, DFS_MSG_JOIN).type, DFS_TYPE_JOIN_2);
     rig_close(&r);
 }
 
@@ -638,9 +563,6 @@ int main(void)
         cmocka_unit_test(test_metadata_with_an_older_journal_is_refused),
         cmocka_unit_test(test_older_journal_is_accepted_on_an_operators_order),
         cmocka_unit_test(test_a_journal_without_changes_is_not_remembered),
-        cmocka_unit_test(test_a_known_mark_is_never_left_out),
-        cmocka_unit_test(test_only_old_metadata_gets_the_old_join),
-        cmocka_unit_test(test_the_join_after_an_old_one_is_join_2),
         cmocka_unit_test(test_changes_during_the_inventory_are_sent_after_it),
         cmocka_unit_test(test_copy_replaced_after_it_was_listed_is_sent_as_changes),
         cmocka_unit_test(test_copy_replaced_before_it_was_listed_forces_a_new_inventory),

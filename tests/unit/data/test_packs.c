@@ -1,4 +1,4 @@
-/* Logs and packs: shared syncs, restarts, damage, audits, erasure, foreign files and unpacking. */
+/* Logs and packs: shared syncs, restarts, damage, audits, erasure and foreign files. */
 #include "core/data/data_internal.h"
 #include "tests/support/data_rig.h"
 
@@ -27,7 +27,7 @@ static const uint8_t *content(unsigned number)
     return bytes;
 }
 
-static void enable(uint32_t urgent_ms)
+static void hurry(uint32_t urgent_ms)
 {
     fake_receive(&r.f, r.control, 0, DFS_MSG_PACKING, &(struct dfs_m_packing){.urgent_ms = urgent_ms}, NULL, 0);
     fake_disk_run(&r.f);
@@ -44,10 +44,10 @@ static void up(unsigned blocks)
 {
     rig_init(&r);
     r.config.bounds.log_bytes = LOG_BYTES;
+    r.config.packed_bytes_max = DFS_BLOCK_BYTES_MIN - 1;
     r.config.inventory_page = 100;
     rig_start(&r);
     rig_join(&r);
-    enable(0);
     for (unsigned i = 0; i < blocks; i++)
         store(i);
 }
@@ -260,7 +260,7 @@ static void test_deleted_bytes_are_erased(void **state)
         order_removal(BLOCKS - 1);
         rig_keep_alive(&r, 60 * DFS_SECONDS);
         assert_true(is_on_disk(PER_LOG) && is_on_disk(BLOCKS - 1));
-        enable(is_urgent ? 1000 : 0);
+        hurry(is_urgent ? 1000 : 0);
         rig_keep_alive(&r, (is_urgent ? 60 : 24 * 3600) * DFS_SECONDS);
         assert_false(is_on_disk(PER_LOG) || is_on_disk(BLOCKS - 1));
         assert_int_equal(unreadable(BLOCKS), 1u << PER_LOG | 1u << (BLOCKS - 1));
@@ -276,7 +276,7 @@ static uint64_t written_bytes(void)
 static void purge(unsigned number)
 {
     order_removal(number);
-    enable(1000);
+    hurry(1000);
     rig_keep_alive(&r, 60 * DFS_SECONDS);
 }
 
@@ -294,7 +294,7 @@ static void test_erasing_writes_only_the_dead_record_and_only_once(void **state)
     assert_false(is_on_disk(1));
     assert_int_equal(written_bytes() - before, record + deletion_pack);
     restart();
-    enable(1000);
+    hurry(1000);
     rig_keep_alive(&r, 2 * 3600 * DFS_SECONDS);
     assert_int_equal(written_bytes(), 0);
     assert_int_equal(unreadable(BLOCKS), 1u << 1 | 1u << (BLOCKS - 1));
@@ -387,7 +387,7 @@ static void erase_first(void)
         if ((FIRST_DEAD >> i & 1) != 0)
             order_removal(i);
     }
-    enable(1000);
+    hurry(1000);
     rig_keep_alive(&r, 40 * DFS_SECONDS);
 }
 
@@ -415,7 +415,7 @@ static void test_a_rewrite_waits_for_an_unreadable_pack(void **state)
     assert_true(is_on_disk(0));
     r.f.faults_count = 0;
     restart();
-    enable(1000);
+    hurry(1000);
     rig_keep_alive(&r, 120 * DFS_SECONDS);
     assert_false(is_on_disk(0));
     assert_int_equal(unreadable(BLOCKS), FIRST_DEAD);
@@ -614,35 +614,6 @@ static void test_a_pack_without_headers_is_read_by_its_first_entry(void **state)
     rig_close(&r);
 }
 
-static void unpack(void)
-{
-    r.config.unpacks = true;
-    rig_restart(&r, false);
-    r.config.unpacks = false;
-}
-
-static void test_a_failed_unpacking_loses_nothing(void **state)
-{
-    const enum dfs_disk_verb verbs[] = {DFS_DISK_WRITE, DFS_DISK_REMOVE, DFS_DISK_SYNC_DIR};
-
-    (void)state;
-    for (unsigned i = 0; i < 3 * 7; i++) {
-        up(BLOCKS);
-        order_removal(1);
-        fake_disk_fail(&r.f, verbs[i % 3], i / 3, 1, DFS_IO);
-        unpack();
-        r.f.faults_count = 0;
-        restart();
-        assert_int_equal(unreadable(BLOCKS), 1u << 1);
-        unpack();
-        assert_true(dfs_data_has_store(r.data));
-        assert_int_equal(fake_disk_count(&r.f, "pack-") + fake_disk_count(&r.f, "log-"), 0);
-        restart();
-        assert_int_equal(unreadable(BLOCKS), 1u << 1);
-        rig_close(&r);
-    }
-}
-
 /* The files of release 0.5, with PER_LOG + 1 blocks and the deletion of the second one. */
 static void test_the_format_without_stamps_opens(void **state)
 {
@@ -701,7 +672,6 @@ int main(void)
         cmocka_unit_test(test_foreign_packs_only_add_blocks),
         cmocka_unit_test(test_a_whole_foreign_store_is_imported_without_its_deleted_blocks),
         cmocka_unit_test(test_a_pack_without_headers_is_read_by_its_first_entry),
-        cmocka_unit_test(test_a_failed_unpacking_loses_nothing),
         cmocka_unit_test(test_the_format_without_stamps_opens),
     };
 

@@ -1,5 +1,6 @@
 /* Accepted connections: HELLO and tokens, limits, invalid messages, silence. */
 #include "core/auth/token_jwt.h"
+#include "core/wire/version.h"
 #include "tests/support/data_rig.h"
 
 #include <setjmp.h>
@@ -70,7 +71,7 @@ static void say_hello(struct data_rig *r, dfs_conn conn, const struct dfs_claims
 {
     char token[DFS_TOKEN_BYTES_MAX + 1] = "";
     size_t count = 0;
-    struct dfs_m_hello hello = {.version = DFS_PROTOCOL_1};
+    struct dfs_m_hello hello = dfs_version_hello(dfs_text_of(""), 0);
 
     if (claims != NULL)
         assert_int_equal(dfs_jwt_sign(claims, "k1", private_pem, token, &count), DFS_OK);
@@ -80,9 +81,12 @@ static void say_hello(struct data_rig *r, dfs_conn conn, const struct dfs_claims
 
 static enum dfs_status greeted(struct data_rig *r, dfs_conn conn)
 {
-    const struct fake_message m = fake_expect(&r->f, conn, DFS_MSG_STATUS);
+    const struct fake_message m = fake_sent(&r->f, conn);
 
     assert_int_equal(m.request, 3);
+    if (m.number == DFS_MSG_WELCOME)
+        return DFS_OK;
+    assert_int_equal(m.number, DFS_MSG_STATUS);
     return (enum dfs_status)m.body->status.status;
 }
 

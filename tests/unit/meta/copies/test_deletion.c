@@ -3,6 +3,7 @@
 #include "core/meta/copies/deletion.h"
 #include "core/meta/failover/writable.h"
 #include "core/meta/persist/following.h"
+#include "core/wire/version.h"
 #include "tests/support/nodes_test.h"
 
 #define KEEP_NS (100 * DFS_SECONDS)
@@ -165,7 +166,7 @@ static void no_change_is_made_while_too_few_servers_accept_the_journal(void **st
 {
     struct dfs_m_join join = {.is_extended = true,
                               .least = 1,
-                              .most = DFS_PROTOCOL_5,
+                              .most = DFS_PROTOCOL_MOST,
                               .journal_seen = UINT64_C(99) << 40 | 1,
                               .mark_seen = 77};
 

@@ -4,6 +4,7 @@
 #include "core/meta/nodes/table.h"
 #include "core/meta/admin/nodes_page.h"
 #include "core/meta/status.h"
+#include "core/wire/version.h"
 #include "tests/support/limits_test.h"
 
 /* This fake data server joins under many identities. Time stands still meanwhile, so none of them is evicted. */
@@ -53,7 +54,7 @@ static enum dfs_status join(unsigned number, unsigned zone)
     struct dfs_m_join message = nrig_join_message(&r.n, PUPPET);
 
     message.is_extended = true;
-    message.least = message.most = DFS_PROTOCOL_5;
+    message.least = message.most = DFS_PROTOCOL_MOST;
     message.name = message.host = dfs_text_of(names[0]);
     message.zone = dfs_text_of(names[1]);
     const struct fake_message in = crig_ask(&r, puppet->conn, DFS_MSG_JOIN, &message);

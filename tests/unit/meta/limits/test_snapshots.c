@@ -12,7 +12,6 @@ static int set_up_snapshots(void **state)
 {
     (void)set_up_mounts(state);
     admin = mount_start(&r, 4, "rwa:/");
-    (void)crig_ask(&r, admin.conn, DFS_MSG_FEATURES, &(struct dfs_m_features){.enable = DFS_FEATURE_SNAPSHOTS});
     assert_ok(r.status);
     return 0;
 }

@@ -418,7 +418,6 @@ static void begin(uint32_t seed)
     r.n.config.bounds.checkpoint_piece = 65;
     r.n.config.bounds.checkpoint_extents = 1;
     r.n.config.bounds.page_items = 8;
-    r.n.config.initial_features = DFS_FEATURES_DEFAULT;
     crig_start(&r, 4);
     ann = crig_client(&r, 1, "rw:/");
     random_state = seed;

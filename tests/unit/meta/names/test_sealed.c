@@ -12,21 +12,6 @@
 
 static struct dfs_m_put_plan plan; /* of the newest upload; its grants are in r.upload */
 
-/* A client that can seal. */
-static dfs_conn sealing_client(unsigned client)
-{
-    const dfs_conn conn = crig_connect(&r, client);
-    char token[DFS_TOKEN_BYTES_MAX + 1];
-
-    crig_token(&r, client, "rw:/", r.n.f.wall / DFS_SECONDS + DFS_TOKEN_LIFETIME_S_MAX, token);
-    const struct dfs_m_hello hello = {
-        .is_extended = true, .least = 1, .most = DFS_PROTOCOL_5, .token = dfs_text_of(token)};
-
-    (void)crig_ask(&r, conn, DFS_MSG_HELLO, &hello);
-    assert_int_equal(r.status, DFS_OK);
-    return conn;
-}
-
 static void give_secret(uint32_t number)
 {
     struct dfs_data_secret *secret = &r.n.config.data_secrets[r.n.config.data_secrets_count++];
@@ -42,7 +27,7 @@ static int set_up_sealed(void **state)
     r.n.config.seals = true;
     give_secret(1);
     crig_start(&r, 4);
-    ann = sealing_client(1);
+    ann = crig_client(&r, 1, "rw:/");
     return 0;
 }
 
@@ -178,13 +163,13 @@ static void files_keep_their_secret_when_a_new_one_begins(void **state)
     assert_int_equal(plan.secret & DFS_DATA_SECRET_MAX, 1);
     give_secret(2);
     crig_restart(&r, 4);
-    ann = sealing_client(1);
+    ann = crig_client(&r, 1, "rw:/");
     assert_memory_equal(get("a/one").seals[0].key, key.bytes, sizeof key.bytes);
     put_sealed("a/two");
     assert_int_equal(plan.secret & DFS_DATA_SECRET_MAX, 2);
     r.n.config.seals = false; /* files stay what they are */
     crig_restart(&r, 4);
-    ann = sealing_client(1);
+    ann = crig_client(&r, 1, "rw:/");
     assert_memory_equal(get("a/one").seals[0].key, key.bytes, sizeof key.bytes);
     assert_int_equal(crig_put(&r, ann, "a/three", 1000), DFS_OK);
     assert_int_equal(get("a/three").seals_count, 0);
@@ -261,7 +246,7 @@ static void metadata_does_not_serve_without_a_secret_that_files_need(void **stat
     assert_non_null(strstr(fails_to_start(), "different data secret 1"));
     r.n.config.data_secrets[0].key.bytes[0] ^= 1;
     crig_restart(&r, 4);
-    ann = sealing_client(1);
+    ann = crig_client(&r, 1, "rw:/");
     assert_int_equal(get("a/one").seals_count, 4);
 }
 
@@ -294,7 +279,7 @@ static struct dfs_m_put_open interrupted_upload(void)
     open.file = plan.file;
     open.secret = plan.secret;
     crig_restart(&r, 4);
-    ann = sealing_client(1);
+    ann = crig_client(&r, 1, "rw:/");
     return open;
 }
 
@@ -312,7 +297,7 @@ static void only_the_account_that_began_an_upload_resumes_it(void **state)
     struct dfs_m_put_open other = open;
 
     (void)state;
-    assert_gets_no_key(sealing_client(2), &open);
+    assert_gets_no_key(crig_client(&r, 2, "rw:/"), &open);
     other.operation = crig_operation(&r);
     assert_gets_no_key(ann, &other);
     open_sealed(&open); /* the refusals have not ended it */
@@ -353,7 +338,7 @@ static void put_mixed(void)
     assert_string_equal(sealing_of("a/mixed"), "0: 1");
     give_secret(2);
     crig_restart(&r, 4);
-    ann = sealing_client(1);
+    ann = crig_client(&r, 1, "rw:/");
     put_sealed("a/mixed");
     assert_int_equal(crig_open_2(&r, ann, &open), DFS_OK);
     commit.file = r.upload.file;
@@ -383,7 +368,7 @@ static void a_lost_secret_locks_only_its_own_files(void **state)
     assert_non_null(strstr(fails_to_start(), "dfs cluster secret --lost 1"));
     r.n.config.lost_secrets[r.n.config.lost_secrets_count++].number = 1;
     crig_restart(&r, 4);
-    ann = sealing_client(1);
+    ann = crig_client(&r, 1, "rw:/");
     assert_int_equal(get("b/two").seals_count, 4);
     (void)crig_ask(&r, ann, DFS_MSG_GET_OPEN, &open);
     assert_int_equal(r.status, DFS_DATA_LOST);
@@ -396,7 +381,7 @@ static void a_lost_secret_locks_only_its_own_files(void **state)
     r.n.config.lost_secrets_count = 0;
     r.n.config.data_secrets[r.n.config.data_secrets_count++] = first;
     crig_restart(&r, 4);
-    ann = sealing_client(1);
+    ann = crig_client(&r, 1, "rw:/");
     assert_int_equal(get("a/mixed").seals_count, 3);
     assert_int_equal(fsck_status(), DFS_OK);
 }

@@ -161,9 +161,6 @@ static void one_control_host_fails_only_after_failover(void **state)
 
     (void)state;
     start_well(3);
-    r.meta->records->features &= ~DFS_FEATURE_FORMAT_8;
-    assert_int_equal(failover_findings(DFS_HOSTS_MOVED_BEFORE, own), 0);
-    r.meta->records->features |= DFS_FEATURE_FORMAT_8;
     assert_int_equal(failover_findings(0, own), 0);
     assert_int_equal(failover_findings(DFS_HOSTS_MOVED_BEFORE, own), 1);
     assert_int_equal(failover_findings(DFS_HOSTS_MOVED, from_backup), 1);

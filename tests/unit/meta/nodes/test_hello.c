@@ -11,6 +11,7 @@
 #include "core/meta/admin/checks.h"
 #include "core/meta/access/hello.h"
 #include "core/wire/host_login.h"
+#include "core/wire/version.h"
 #include "tests/support/clients_rig.h"
 
 static struct clients_rig r;
@@ -46,7 +47,7 @@ static const char *token(unsigned client, const char *scope, uint64_t expires_s)
 static void without_auth_a_client_is_told_to_come_again(void **state)
 {
     dfs_conn ann = crig_connect(&r, 1);
-    const struct dfs_m_hello hello = {.version = DFS_PROTOCOL_1, .token = dfs_text_of(token(1, "rw:/", now_s() + 60))};
+    const struct dfs_m_hello hello = dfs_version_hello(dfs_text_of(token(1, "rw:/", now_s() + 60)), 0);
     size_t conns;
 
     (void)state;
@@ -76,7 +77,7 @@ static void the_next_auth_server_is_asked_at_once(void **state)
     r.n.config.auth_others = (struct dfs_others){.count = 1, .at = {{.addr = {.port = 2}}}};
     nrig_start(&r.n);
     ann = crig_connect(&r, 1);
-    const struct dfs_m_hello hello = {.version = DFS_PROTOCOL_1, .token = dfs_text_of(token(1, "rw:/", now_s() + 60))};
+    const struct dfs_m_hello hello = dfs_version_hello(dfs_text_of(token(1, "rw:/", now_s() + 60)), 0);
 
     crig_send(&r, ann, DFS_MSG_HELLO, &hello);
     assert_int_equal(asked(), 1);
@@ -84,8 +85,7 @@ static void the_next_auth_server_is_asked_at_once(void **state)
     assert_int_equal(asked(), 2);
     assert_int_equal(crig_answer(&r, ann).number, 0); /* the token waits for the second one */
     crig_auth(&r);
-    assert_int_equal(crig_answer(&r, ann).number, DFS_MSG_STATUS);
-    assert_int_equal(r.status, DFS_OK);
+    assert_int_equal(crig_answer(&r, ann).number, DFS_MSG_WELCOME);
     assert_null(meta_hello_auth_away(r.n.meta));
     assert_non_null(meta_hello_first_auth_away(r.n.meta));
 
@@ -220,7 +220,7 @@ static void unknown_keys_cause_a_limited_number_of_questions_to_auth(void **stat
     crig_token(&other, 1, "rw:/", now_s() + 60, text);
     ann = crig_connect(&r, 1);
     conns = r.n.f.conns_count;
-    const struct dfs_m_hello hello = {.version = DFS_PROTOCOL_1, .token = dfs_text_of(text)};
+    const struct dfs_m_hello hello = dfs_version_hello(dfs_text_of(text), 0);
 
     crig_send(&r, ann, DFS_MSG_HELLO, &hello);
     assert_int_equal(r.n.f.conns_count, conns + 1);
@@ -313,7 +313,6 @@ static void tokens_last_longer_while_auth_is_away(void **state)
     (void)state;
     crig_auth(&r);
     nrig_up_all(&r.n, 1);
-    meta_node_by_id(r.n.meta, &r.n.nodes[0].id)->control.peer->version = DFS_PROTOCOL_5;
     crig_token(&r, 1, "rw:/", now_s() + 20, first);
     (void)told();
     nrig_live(&r.n, 8 * DFS_SECONDS);
@@ -359,7 +358,6 @@ static void data_servers_follow_metadatas_clock(void **state)
     (void)state;
     crig_auth(&r);
     nrig_up_all(&r.n, 1);
-    meta_node_by_id(r.n.meta, &r.n.nodes[0].id)->control.peer->version = DFS_PROTOCOL_5;
     nrig_live(&r.n, 10 * DFS_SECONDS);
     assert_int_equal(told().wall_ms, 0);
     r.n.f.wall -= 500 * DFS_SECONDS;
@@ -429,7 +427,7 @@ static void a_client_that_is_refused_hears_why(void **state)
 {
     const struct dfs_peer peer = {.kind = DFS_PEER_CLIENT, .refused = "there is no room"};
     const dfs_conn conn = fake_accept(&r.n.f, &peer);
-    const struct dfs_m_hello hello = {.version = DFS_PROTOCOL_1, .token = dfs_text_of("x")};
+    const struct dfs_m_hello hello = dfs_version_hello(dfs_text_of("x"), 0);
     struct fake_message in;
 
     (void)state;
@@ -439,32 +437,6 @@ static void a_client_that_is_refused_hears_why(void **state)
     assert_int_equal(in.body->status.status, DFS_UNAVAILABLE);
     assert_int_equal(strncmp(in.body->status.words.at, "there is no room", in.body->status.words.count), 0);
     assert_true(fake_conn_of(&r.n.f, conn)->closed);
-}
-
-static void a_hello_of_another_version_is_refused_and_a_data_servers_is_only_polite(void **state)
-{
-    const struct dfs_m_hello hello = {.version = DFS_PROTOCOL_1 + 1,
-                                      .token = dfs_text_of(token(1, "rw:/", now_s() + 60))};
-    const struct dfs_m_hello of_a_node = {.version = DFS_PROTOCOL_1, .token = dfs_text_of("")};
-    const struct dfs_m_stat stat = {.path = dfs_text_of("a")};
-    dfs_conn ann = crig_connect(&r, 1);
-
-    (void)state;
-    crig_auth(&r);
-    crig_send(&r, ann, DFS_MSG_HELLO, &hello);
-    (void)crig_answer(&r, ann);
-    assert_int_equal(r.status, DFS_BAD_REQUEST);
-    crig_send(&r, ann, DFS_MSG_STAT, &stat); /* its token is still not accepted */
-    (void)crig_answer(&r, ann);
-    assert_int_equal(r.status, DFS_TOKEN_MISSING);
-
-    nrig_connect(&r.n, 0);
-    r.n.nodes[0].status = DFS_STATUS_COUNT;
-    nrig_send(&r.n, 0, DFS_MSG_HELLO, &of_a_node);
-    nrig_pump(&r.n);
-    assert_int_equal(r.n.nodes[0].status, DFS_OK);
-    nrig_up(&r.n, 0);
-    assert_int_equal(nrig_state(&r.n, 0), DFS_NODE_ACTIVE);
 }
 
 static void requests_of_other_servers_of_the_cluster_are_refused(void **state)
@@ -510,11 +482,10 @@ static void nothing_is_served_before_the_journal_is_read(void **state)
     fake_step(&r.n.f, &event);
     crig_auth(&r);
     ann = crig_connect(&r, 1);
-    const struct dfs_m_hello hello = {.version = DFS_PROTOCOL_1, .token = dfs_text_of(token(1, "rw:/", now_s() + 60))};
+    const struct dfs_m_hello hello = dfs_version_hello(dfs_text_of(token(1, "rw:/", now_s() + 60)), 0);
 
     crig_send(&r, ann, DFS_MSG_HELLO, &hello);
-    assert_int_equal(crig_answer(&r, ann).number, DFS_MSG_STATUS);
-    assert_int_equal(r.status, DFS_OK);
+    assert_int_equal(crig_answer(&r, ann).number, DFS_MSG_WELCOME);
     crig_send(&r, ann, DFS_MSG_STAT, &stat);
     assert_int_equal(crig_answer(&r, ann).number, DFS_MSG_STATUS);
     assert_int_equal(r.status, DFS_UNAVAILABLE);
@@ -544,8 +515,6 @@ int main(void)
         cmocka_unit_test_setup_teardown(invalid_messages_close_only_their_own_connection, set_up, tear_down),
         cmocka_unit_test_setup_teardown(unknown_slow_and_idle_peers_time_out, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_client_that_is_refused_hears_why, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_hello_of_another_version_is_refused_and_a_data_servers_is_only_polite, set_up,
-                                        tear_down),
         cmocka_unit_test_setup_teardown(requests_of_other_servers_of_the_cluster_are_refused, set_up, tear_down),
         cmocka_unit_test_setup_teardown(only_a_control_host_needs_no_login, set_up, tear_down),
         cmocka_unit_test_setup_teardown(nothing_is_served_before_the_journal_is_read, set_up, tear_down),

@@ -390,7 +390,6 @@ static void start_with_a_file(void)
     nrig_init(&r);
     nrig_start(&r);
     bring_to('A');
-    meta_node_by_id(r.meta, &r.nodes[0].id)->control.peer->version = DFS_PROTOCOL_5;
     nrig_commit(&r, 1, 3, (uint16_t[]){0, 1, 2}, 3);
     while (fake_sent(&r.f, r.nodes[0].conn).number != 0)
         continue;

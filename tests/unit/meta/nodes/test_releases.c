@@ -31,9 +31,6 @@ static void join_another(uint32_t release)
     nrig_connect(&r, 0);
     struct dfs_m_join join = nrig_join_message(&r, 0);
 
-    join.is_extended = true;
-    join.least = DFS_PROTOCOL_1;
-    join.most = DFS_PROTOCOL_6;
     join.release = release;
     nrig_send(&r, 0, DFS_MSG_JOIN, &join);
 }
@@ -41,24 +38,21 @@ static void join_another(uint32_t release)
 static void evicted_data_servers_are_not_counted(void **state)
 {
     (void)state;
-    r.nodes[2].name[0] = 'n'; /* it joins with protocol version 5 */
     nrig_up_all(&r, 3);
-    assert_int_equal(data_servers_of(DFS_RELEASE_0_1), 2);
+    assert_int_equal(data_servers_of(DFS_RELEASE_UNKNOWN), 3);
     r.nodes[0].dead = true;
     nrig_live(&r, 4 * I);
-    assert_int_equal(data_servers_of(DFS_RELEASE_0_1), 1);
-    assert_int_equal(data_servers_of(DFS_RELEASE_0_2), 1);
+    assert_int_equal(data_servers_of(DFS_RELEASE_UNKNOWN), 2);
 }
 
 static void releases_that_do_not_fit_count_as_unknown(void **state)
 {
     (void)state;
-    join_another(DFS_RELEASE_UNKNOWN);
+    join_another(OWN - 1);
     for (uint32_t i = 0; i < DFS_RELEASES_MAX + 2; i++)
         join_another(OWN + i);
     join_another(OWN);
     assert_int_equal(health().data_releases_count, DFS_RELEASES_MAX);
-    assert_int_equal(data_servers_of(DFS_RELEASE_0_3), 1);
     assert_int_equal(data_servers_of(OWN), 2);
     assert_int_equal(data_servers_of(DFS_RELEASE_UNKNOWN), 4);
 }
@@ -100,12 +94,6 @@ static void an_auth_server_reports_its_release(void **state)
     expect_auth_release((struct dfs_m_keys){.is_extended = true, .release = OWN + 1}, OWN + 1);
 }
 
-static void an_unnumbered_auth_server_sends_the_first_encoding(void **state)
-{
-    (void)state;
-    expect_auth_release((struct dfs_m_keys){.is_extended = false}, DFS_RELEASE_BEFORE_0_4);
-}
-
 /* Tier: quick. */
 int main(void)
 {
@@ -114,7 +102,6 @@ int main(void)
         cmocka_unit_test_setup_teardown(releases_that_do_not_fit_count_as_unknown, set_up_started, tear_down),
         cmocka_unit_test_setup_teardown(only_operators_see_a_data_servers_release, set_up_started, tear_down),
         cmocka_unit_test_setup_teardown(an_auth_server_reports_its_release, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(an_unnumbered_auth_server_sends_the_first_encoding, set_up, tear_down),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

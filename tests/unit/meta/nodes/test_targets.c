@@ -36,9 +36,6 @@ static struct dfs_addr join_with(struct dfs_addr http, const char *host)
     nrig_connect(&r, 0);
     struct dfs_m_join join = nrig_join_message(&r, 0);
 
-    join.is_extended = true;
-    join.least = DFS_PROTOCOL_1;
-    join.most = DFS_PROTOCOL_7;
     join.http = http;
     join.host = dfs_text_of(host);
     nrig_send(&r, 0, DFS_MSG_JOIN, &join);

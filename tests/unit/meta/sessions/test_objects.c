@@ -154,8 +154,6 @@ static int set_up_objects(void **state)
     (void)set_up_mounts(state);
     two = mount_start(&r, 4, "rwa:/");
     ann = connect_as(1, "rw:/");
-    assert_ok(
-        ask(two.conn, DFS_MSG_FEATURES, &(struct dfs_m_features){.enable = DFS_FEATURES_ALL & ~DFS_FEATURE_ERASURE}));
     return 0;
 }
 

@@ -36,8 +36,6 @@ static void begin(void)
     restart(false);
     nrig_live(&r.n, 2 * DFS_LEASE_NS); /* a new leader waits for the leases of its predecessor */
     two = mount_start(&r, 4, "rwa:/");
-    (void)crig_ask(&r, two.conn, DFS_MSG_FEATURES, &(struct dfs_m_features){.enable = DFS_FEATURES_DEFAULT});
-    assert_ok(r.status);
     assert_ok(crig_put(&r, ann, "other/file", MOUNT_BLOCK_BYTES));
     assert_ok(crig_put(&r, ann, "other/file", MOUNT_BLOCK_BYTES)); /* for the trash */
 }
@@ -219,8 +217,6 @@ static void complete(uint32_t number, union dfs_any_message *body)
         body->set_schedule.every_ms = body->set_schedule.keep_ms = DFS_KEEP_MS_MAX;
         break;
     case DFS_MSG_VERSIONING:
-        (void)crig_ask(&r, two.conn, DFS_MSG_FEATURES,
-                       &(struct dfs_m_features){.enable = DFS_FEATURE_FORMAT_7 | DFS_FEATURE_FORMAT_8});
         body->versioning.path = dfs_text_of("other");
         body->versioning.wanted.state = DFS_VERSIONING_ENABLED;
         break;

@@ -298,69 +298,6 @@ static void a_hidden_version_survives_restarts_until_its_reader_has_reported(voi
     assert_false(is_kept(&first));
 }
 
-static void the_format_rises_with_the_first_session_and_stays(void **state)
-{
-    (void)state;
-    one = two = (struct fake_mount){.rig = &r, .client = 2, .scope = "rw:/"};
-    assert_ok(crig_put(&r, ann, "file", 10));
-    assert_ok(crig_put(&r, ann, "file", 20));
-    restart(true);
-    assert_int_equal(mount_look(&one, current("file")->entry, "").item.size_bytes, 20);
-    assert_int_equal(meta_seal_format(r.n.meta), META_FORMAT_UNSEALED);
-    assert_ok(mount_open_session(&one, false));
-    assert_ok(mount_close_session(&one, one.session));
-    for (unsigned from_checkpoint = 0; from_checkpoint < 2; from_checkpoint++) {
-        restart(from_checkpoint);
-        assert_int_equal(meta_seal_format(r.n.meta), META_FORMAT_SESSIONS);
-    }
-}
-
-static void no_session_begins_while_a_standby_cannot_read_it(void **state)
-{
-    struct fake_mount mount = {.rig = &r, .client = 2, .scope = "rw:/"};
-    struct meta_servers *servers = r.n.meta->servers;
-
-    (void)state;
-    mount_connect(&mount);
-    servers->at[0] = (struct meta_server){.id = {{1}}, .told = {.format = 0}};
-    servers->count = 1;
-    assert_status(mount_open_session(&mount, true), DFS_REFUSED);
-    assert_int_equal(meta_seal_format(r.n.meta), META_FORMAT_UNSEALED);
-    servers->at[0].told.format = META_FORMAT_SESSIONS;
-    assert_ok(mount_open_session(&mount, true));
-}
-
-static void print_no_value(enum dfs_meta_setting setting, uint64_t value, char ret_text[DFS_META_VALUE_BYTES])
-{
-    (void)setting, (void)value;
-    ret_text[0] = '\0';
-}
-
-static enum dfs_status set_setting(const struct fake_mount *admin, const char *name)
-{
-    const struct dfs_m_set_setting set = {.operation = crig_operation(&r), .name = dfs_text_of(name), .is_set = 1};
-
-    (void)crig_ask(&r, admin->conn, DFS_MSG_SET_SETTING, &set);
-    return r.status;
-}
-
-static void a_new_setting_is_not_stored_while_a_standby_cannot_read_it(void **state)
-{
-    const struct fake_mount admin = mount_start(&r, 4, "rwa:/");
-    struct meta_servers *servers = r.n.meta->servers;
-
-    (void)state;
-    r.n.meta->config.print_setting = print_no_value;
-    servers->at[0] = (struct meta_server){.id = {{1}}, .told = {.format = META_FORMAT_SESSIONS}};
-    servers->count = 1;
-    assert_ok(set_setting(&admin, "ack"));
-    assert_status(set_setting(&admin, "mount_mode"), DFS_REFUSED);
-    assert_int_equal(meta_seal_format(r.n.meta), META_FORMAT_SESSIONS);
-    servers->at[0].told.format = META_FORMAT_ACLS;
-    assert_ok(set_setting(&admin, "mount_mode"));
-    assert_int_equal(meta_seal_format(r.n.meta), META_FORMAT_ACLS);
-}
-
 /* Tier: quick. */
 int main(void)
 {
@@ -381,9 +318,6 @@ int main(void)
         test(a_repetition_of_an_unknown_page_changes_nothing),
         test(the_pins_of_a_session_are_limited),
         test(a_hidden_version_survives_restarts_until_its_reader_has_reported),
-        cmocka_unit_test_setup_teardown(the_format_rises_with_the_first_session_and_stays, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(no_session_begins_while_a_standby_cannot_read_it, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_new_setting_is_not_stored_while_a_standby_cannot_read_it, set_up, tear_down),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
