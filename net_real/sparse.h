@@ -18,7 +18,7 @@ struct dfs_sparse {
 };
 
 /* Scans `bytes` bytes from `start`, to which the ranges are relative. The smallest holes count as data if there would
- * be more than `most` ranges. NULL: the holes are unknown, or too small to justify a file that old clients cannot read.
+ * be more than `most` ranges. NULL: the holes are unknown, or too small to be worth a list of extents.
  * The descriptor keeps its position. */
 struct dfs_sparse *dfs_sparse_scan(int fd, uint64_t start, uint64_t bytes, size_t most);
 void dfs_sparse_free(struct dfs_sparse *sparse);

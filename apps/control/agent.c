@@ -190,7 +190,7 @@ static bool is_revoked_by_successor(struct control_route route)
     return status == DFS_FENCED;
 }
 
-/* An agent of 0.3 passes on the list without the revoked identities. */
+/* A stored list may lack the revoked identities of its revision. */
 static bool is_newer(const struct control_hosts *hosts, const struct control_hosts *known)
 {
     return hosts->revision > known->revision ||

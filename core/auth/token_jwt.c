@@ -171,8 +171,7 @@ bool dfs_jwt_has_actor(const char *token, size_t count)
     return has_actor;
 }
 
-/* Older auth servers ignore `act`, and renew a token for the account that `sub` names. No account has ':' in its name,
- * so they find none. Older data servers use `sub` only to share bandwidth, but limit its length. */
+/* No account has ':' in its name, so whoever reads only `sub` cannot take this for the account's own token. */
 static void add_actor(json_t *json, const char *account, const char *actor)
 {
     char subject[DFS_USER_BYTES_MAX + 1];

@@ -95,8 +95,8 @@ void dfs_client_get_replan(struct client_get *get);
 void dfs_client_get_moved_on(struct client_get *get, const char *why);
 void dfs_client_get_push(struct client_get *get, uint64_t file_offset, struct dfs_buf *buf, size_t buf_offset,
                          size_t bytes);
-/* Asks for the page of the plan that begins with this block. With `offset`, for the first page of a range: for the page that has this byte. Older metadata ignores
- * that. */
+/* Asks for the page of the plan that begins with this block. With `offset`, for the first page of a range: for the
+ * page that has this byte. */
 void dfs_client_get_ask(const struct client_get *get, struct client_request *request, uint32_t first_block,
                         uint64_t offset);
 /* The page of the plan in an answer; NULL: it is something else, or does not fit the pages before. */

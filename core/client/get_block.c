@@ -229,7 +229,6 @@ static void reader_open(struct client_get_block *block, struct client_reader *re
     reader->block = block;
     reader->replica = replica;
     reader->at = from;
-    reader->has_begun = false;
     reader->stays_closed = false;
     reader->is_exposed = is_checked && !block->wants_tls;
     reader->stream =
@@ -704,10 +703,8 @@ static void on_verified(void *user, struct client_transfer *transfer, const stru
 static void on_data(struct client_reader *reader, const struct dfs_m_block_data *m, struct dfs_buf *buf)
 {
     struct client_get_block *block = reader->block;
-    /* Data servers before protocol 6 begin at the start of the chunk. */
-    const uint32_t from = !reader->has_begun && m->offset == chunk_down(reader->at) ? m->offset : reader->at;
+    const uint32_t from = reader->at;
 
-    reader->has_begun = true;
     if (buf == NULL || buf->count == 0 || m->offset != from || buf->count > block->read_to - from ||
         (block->is_sealed && buf->count % DFS_CHUNK_BYTES != 0 && buf->count < block->read_to - from)) {
         dfs_buf_unref(buf);

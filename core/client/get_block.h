@@ -28,7 +28,6 @@ struct client_reader {
     struct client_stream *stream; /* NULL: none */
     uint32_t replica;             /* index in the grant */
     uint32_t at;                  /* of the next byte that it sends, as read_from */
-    bool has_begun;               /* a frame has arrived */
     bool is_exposed;   /* an attacker on the path can change its bytes: they come outside TLS, without tags */
     bool stays_closed; /* it has failed because its copy does not open */
 

@@ -88,7 +88,7 @@ enum dfs_missing_key { DFS_MISSING_NO_KEY, DFS_MISSING_CA_KEY, DFS_MISSING_AUTH_
 
 /* Faults of the server's host that only its daemon can see. The status reports them. */
 struct dfs_meta_host {
-    uint8_t missing_key;              /* enum dfs_missing_key; all that a leader of 0.4 reads of `obstacle` */
+    uint8_t missing_key;              /* enum dfs_missing_key */
     struct dfs_addr unreached_member; /* an etcd member's peer address; port 0: all can be reached */
     struct dfs_obstacle obstacle;     /* of dfs-meta or dfs-control */
 };

@@ -3,7 +3,7 @@
 #define DFS_CORE_WIRE_HOST_LOGIN_H
 
 /* A peer that has a metadata server's certificate, and presents this text as its token, becomes a client with every
- * permission. From any other peer, and at a data server, it is an invalid token. Servers before 0.6 ignore it. */
+ * permission. From any other peer, and at a data server, it is an invalid token. */
 #define DFS_HOST_LOGIN_TOKEN "control-host"
 
 /* Its name in the audit log. No account can have it. */

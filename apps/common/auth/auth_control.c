@@ -12,7 +12,7 @@
 /* The default scope of a new account: everything with files, nothing with the cluster itself. */
 #define SCOPE_DEFAULT "rw:/"
 
-/* REPLACE is `key rotate --now`: a verb of its own, so that an older server refuses it rather than keep the old keys. */
+/* REPLACE is `key rotate --now`. */
 enum verb {
     ADD,
     PASSWD,

@@ -57,7 +57,7 @@ enum dfs_status control_hand_over(const struct control_local *local, const struc
 /* The setting backup_recipient, for age. It exists while this host's agent takes nightly backups. */
 #define CONTROL_BACKUP_KEYS_FILE "backup.keys"
 
-/* Reads the setting backup_recipient from the metadata server at `to`. DENIED: that leader is older than 0.6. */
+/* Reads the setting backup_recipient from the metadata server at `to`. */
 enum dfs_status control_fetch_recipient(const struct control_local *local, struct dfs_addr to,
                                         char ret_keys[DFS_RECIPIENT_BYTES_MAX + 1]) DFS_MUST_CHECK;
 /* Nothing happens if the metadata server at `to` is not the leader. */

@@ -9,7 +9,7 @@
 /* DFS_STOPS_... as an array of "reads", "writes", "metadata" and "logins". */
 json_t *dfs_stops_json(unsigned stops);
 
-/* The members "hosts", "hosts_stoppable", "hosts_down" and "next", among others; empty for a server before 0.5. */
+/* The members "hosts", "hosts_stoppable", "hosts_down" and "next", among others; empty if the reply lists no host. */
 json_t *dfs_hosts_json(const struct dfs_m_health_done *done);
 
 /* The failed checks of a status for display: those that only repeat that hosts are down become one, HOST_DOWN. */

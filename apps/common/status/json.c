@@ -99,7 +99,7 @@ static void add_notes(json_t *health, const struct dfs_m_health_done *done)
 
 static void add_domains(json_t *health, const struct dfs_m_health_done *done)
 {
-    if (done->hosts == 0) /* no data server, or an older metadata server */
+    if (done->hosts == 0) /* no data server */
         return;
     (void)json_object_set_new(health, "domains",
                               json_pack("{s:o, s:o, s:o, s:o, s:o}", "hosts", dfs_json_number(done->hosts), "zones",

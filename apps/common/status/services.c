@@ -75,8 +75,6 @@ json_t *dfs_trash_json(const struct dfs_m_health_done *done)
 {
     const struct dfs_w_trash_state *trash = &done->trash;
 
-    if (done->release < DFS_RELEASE(0, 5, 0))
-        return json_null();
     return json_pack("{s:o, s:o, s:s, s:o, s:b}", "bytes", dfs_json_number(trash->bytes), "keep_ms",
                      dfs_json_number(trash->keep_ms), "when_full", trash->yields != 0 ? "expire" : "keep",
                      "expired_until_ms", time_json(trash->reach_ms), "backup_incomplete",

@@ -20,7 +20,7 @@ void dfs_service_draft_init(struct dfs_service_draft *draft, enum dfs_service_ki
 /* Sets the state to OK or FAILED. NULL: there is no such error. Any bytes are accepted. */
 void dfs_service_draft_set(struct dfs_service_draft *draft, const char *error, const char *restart_error);
 
-/* Both return a new reference. The second is null for an older server. */
+/* Both return a new reference. */
 json_t *dfs_service_json(const struct dfs_w_service_entry *entry);
 json_t *dfs_trash_json(const struct dfs_m_health_done *done);
 

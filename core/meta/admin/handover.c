@@ -145,18 +145,15 @@ static void check_isolation(struct dfs_meta *meta)
     }
 }
 
-/* 0: it must not take over from an unfit leader. An older server is the last resort; it never hands the term back. */
+/* 0: it must not take over from an unfit leader. */
 static unsigned rank_of(const struct dfs_meta *meta, const struct meta_server *server)
 {
-    if (!can_lead(meta, server) || has_wrong_clock(meta, server))
+    if (!can_lead(meta, server) || has_wrong_clock(meta, server) || !meta_disk_is_fit(server->told.disk.state))
         return 0;
-    if (meta_disk_is_fit(server->told.disk.state) &&
-        (meta_standby_is_unreachable(meta, server) ||
-         (meta->lead->was_called && dfs_id_equal(&server->id, &meta->lead->predecessor))))
+    if (meta_standby_is_unreachable(meta, server) ||
+        (meta->lead->was_called && dfs_id_equal(&server->id, &meta->lead->predecessor)))
         return 1; /* it may be isolated */
-    if (meta_disk_is_fit(server->told.disk.state))
-        return server->told.disk.state == DFS_DISK_STATE_OK ? 3 : 2;
-    return server->told.disk.state == DFS_DISK_STATE_UNREPORTED;
+    return server->told.disk.state == DFS_DISK_STATE_OK ? 3 : 2;
 }
 
 /* In the circle of all ids, starting at this server's. So repeated handovers try every server. */

@@ -588,7 +588,7 @@ static void add_auth(const struct dfs_meta *meta, struct dfs_arena *arena, struc
 /* Only dfs cluster backup connects with a metadata server's certificate. */
 static enum dfs_backup_kind backup_kind(const struct meta_r_backup *backup)
 {
-    if (backup->sequence == 0 && dfs_id_is_zero(&backup->host)) /* release 0.3 recorded no host for either kind */
+    if (backup->sequence == 0 && dfs_id_is_zero(&backup->host)) /* early journals record no host for either kind */
         return DFS_BACKUP_UNKNOWN;
     return dfs_id_is_zero(&backup->host) ? DFS_BACKUP_METADATA : DFS_BACKUP_CLUSTER;
 }

@@ -8,7 +8,7 @@
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/position.h"
 
-/* So often is a report sent again. A data server of an older release never confirms it. */
+/* A report that is not confirmed is sent this many times. */
 #define TRIES_MAX 5
 
 struct review {

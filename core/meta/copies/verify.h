@@ -13,7 +13,7 @@ struct meta_verify;
 /* OK: the copy was read and is right. TIMEOUT, UNREACHABLE: no answer. Otherwise what the data server says of the copy. */
 typedef void (*meta_verify_fn)(struct dfs_meta *meta, const struct meta_verify *verify, enum dfs_status status);
 
-/* Each includes the one before. An older data server verifies only the checksum. */
+/* Each includes the one before. */
 enum meta_verify_depth { META_VERIFY_CHECKSUM, META_VERIFY_DIGEST, META_VERIFY_UNCACHED };
 
 struct meta_verify {

@@ -140,7 +140,7 @@ bool meta_server_is_heard(const struct dfs_meta *meta, const struct meta_server 
 int64_t meta_server_skew_s(const struct meta_server *server);
 
 /* The number of a secret that all servers have, or 0. They report only their newest one, which says nothing about
- * the others. Those of older releases report none. */
+ * the others. */
 uint32_t meta_servers_secret(const struct dfs_meta *meta);
 
 #endif

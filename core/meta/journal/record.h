@@ -329,7 +329,7 @@
     DFS_U64(NUM, S, changed_ns) TEXT(S, xattrs, DFS_XATTRS_TEXT_BYTES) LIST(S, properties, property, DFS_PROPERTIES_MAX) \
     DFS_BOOL(NUM, S, is_implied)
 /* As HOSTS_DONE. auth_turn: of the primary auth server. auth_edition: includes every acknowledged change of accounts and
- * keys; 0: editions are not recorded. Older servers drop both fields, which only turns automatic handover off. */
+ * keys; 0: editions are not recorded. */
 #define META_FIELDS_R_HOSTS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, revision) DFS_U32(NUM, S, flags) LIST(S, hosts, host, DFS_METADATA_MAX) \
     LIST(S, revoked, member, DFS_REVOKED_MAX) DFS_U64(NUM, S, auth_turn) DFS_U64(NUM, S, auth_edition)

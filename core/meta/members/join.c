@@ -162,7 +162,7 @@ static void record_server(struct dfs_meta *meta, const struct meta_node *node, c
     const struct meta_r_server record = {
         .number = node->index,
         .replaced_s = replaced_s,
-        .name = join->name.count > 0 ? join->name : dfs_text_of(node->name), /* an older program tells none */
+        .name = join->name.count > 0 ? join->name : dfs_text_of(node->name),
         .http = join->http,
         .host = join->host,
     };

@@ -142,7 +142,7 @@ struct meta_result meta_on_rename(struct dfs_meta *meta, struct meta_request *re
                                 .unlinked = target.version != NULL ? target.version->entry : 0};
 }
 
-/* The RENAME of protocol version 1, for files only. Its reply has a version number. */
+/* A RENAME for files only. Its reply has a version number. */
 struct meta_intent meta_intent_move(struct dfs_m_move *body)
 {
     return (struct meta_intent){.operation = &body->operation,

@@ -113,21 +113,6 @@ static bool is_unreached(const struct meta_nodes *nodes, uint16_t to)
     return broken > 0;
 }
 
-/* Older servers cannot probe. Those whose own links work probably fail to reach what no prober reaches. */
-static uint64_t presumed_failures(const struct meta_nodes *nodes, const bool *blamed, const struct tally *tallies,
-                                  uint16_t to)
-{
-    uint64_t failures = 0;
-
-    if (tallies[to].broken_in == 0 || !is_unreached(nodes, to))
-        return 0;
-    for (uint32_t from = 0; from < nodes->count; from++) {
-        if (!blamed[from] && !can_probe(nodes->by_index[from]) && tallies[from].failures == 0)
-            failures += META_LINK_FAILURES * weight_of(nodes, from);
-    }
-    return failures;
-}
-
 /* false: no link between the others is broken. */
 static bool blame_worst(const struct meta_nodes *nodes, bool *blamed)
 {
@@ -137,7 +122,6 @@ static bool blame_worst(const struct meta_nodes *nodes, bool *blamed)
 
     count_links(nodes, blamed, tallies);
     for (uint32_t i = 0; i < nodes->count; i++) {
-        tallies[i].failures += presumed_failures(nodes, blamed, tallies, (uint16_t)i);
         const uint64_t guilt = guilt_of(nodes->by_index[i], &tallies[i]);
 
         if (guilt >= most) {

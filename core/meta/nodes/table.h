@@ -46,7 +46,7 @@ struct meta_evidence {
 struct meta_node {
     uint16_t index;
     struct dfs_id id;
-    char name[DFS_SERVER_NAME_BYTES_MAX + 1]; /* what people call it, by its own account; "": an older program */
+    char name[DFS_SERVER_NAME_BYTES_MAX + 1]; /* what people call it, by its own account; "": it has none */
     struct dfs_id boot;
     struct dfs_id boots_gone[META_BOOTS_GONE_MAX];
     uint32_t boots_gone_next;

@@ -15,8 +15,7 @@ struct s3_error s3_set_retention(const struct s3_exchange *exchange, struct s3_o
 struct s3_error s3_take_locks(const struct s3_exchange *exchange, struct s3_object *object);
 bool s3_has_locks(const struct s3_object *object);
 
-/* Call this after s3_look_bucket. An older metadata server would store the target's locks without enforcing them.
- * false: the exchange has failed. */
+/* Call this after s3_look_bucket.  false: the exchange has failed. */
 bool s3_bucket_accepts_locks(struct s3_exchange *exchange) DFS_MUST_CHECK;
 
 /* Adds those of exchange->found to the response. */

@@ -61,8 +61,6 @@ static struct s3_error error_of(struct s3_exchange *exchange, const struct dfs_c
     if (result->status == DFS_PRECONDITION_FAILED)
         return s3_error(S3_INVALID_BUCKET_STATE,
                         exchange->versioning.state == DFS_VERSIONING_SUSPENDED ? CANNOT_SUSPEND : NULL);
-    if (result->status == DFS_REFUSED)
-        return s3_error(S3_NOT_IMPLEMENTED, "Versioning needs metadata servers of release 0.6 or later.");
     return s3_error_of_change(exchange, result);
 }
 

@@ -78,14 +78,14 @@
 /* token: the gateway's own. An empty key asks only for the root. Answered by ACCESS_KEY_DONE. DENIED: the account is no
  * gateway. NOT_FOUND: there is no such key for this gateway.
  * author: instead of a key, the ID of an account that has one. The reply then has no secret, and its token only the
- * `modes` (r, w or rw) on the bucket. NOT_FOUND also if the account lacks r or w there. Older servers send no token. */
+ * `modes` (r, w or rw) on the bucket. NOT_FOUND also if the account lacks r or w there. */
 #define DFS_FIELDS_M_ACCESS_KEY(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     SECRET(S, token, DFS_TOKEN_BYTES_MAX) TEXT(S, key, DFS_ACCESS_KEY_BYTES_MAX) \
     DFS_U64(NUM, S, author) TEXT(S, bucket, DFS_BUCKET_BYTES_MAX) TEXT(S, modes, 2)
 
 /* root: the directory of the gateway's buckets, without a '/' at either end. token: for the key's account, with this
  * scope, and bound to the gateway's certificate. It cannot be renewed. For an empty key, expires_s is the time now, and
- * since version 8 the account is the gateway's. account_id: differs between accounts that have had the same name. */
+ * the account is the gateway's. account_id: differs between accounts that have had the same name. */
 #define DFS_FIELDS_M_ACCESS_KEY_DONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     TEXT(S, root, DFS_PATH_BYTES_MAX) TEXT(S, account, DFS_USER_BYTES_MAX) SECRET(S, secret, DFS_ACCESS_KEY_BYTES_MAX) \
     TEXT(S, scope, DFS_SCOPE_BYTES_MAX) DFS_U64(NUM, S, expires_s) SECRET(S, token, DFS_TOKEN_BYTES_MAX) \

@@ -10,7 +10,7 @@
 #define DFS_FIELDS_M_STATUS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_STATUS_FIELD(NUM, S, status) DFS_U64(NUM, S, retry_after_ns) TEXT(S, words, DFS_WORDS_BYTES_MAX)
 
-/* As STATUS, for UNAVAILABLE, to a client of version 7 or later. outage: enum dfs_outage (outage.h). */
+/* As STATUS, for UNAVAILABLE, to a client. outage: enum dfs_outage (outage.h). */
 #define DFS_FIELDS_M_STATUS_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_FIELDS_M_STATUS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U8(NUM, S, outage)
 

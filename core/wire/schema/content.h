@@ -20,8 +20,7 @@
  * is unknown, and the commit says which blocks the file consists of. Answered by PUT_PLAN. file: continue this
  * upload, which an earlier start of metadata began; `placed`: the first block that was not placed then. Zeros: a new
  * upload. secret: as PUT_PLAN_2 said it of that upload. at: the file that the upload edits or replaces, wherever it
- * is at the commit; `path` and the precondition are then not used. is_patch: see the part EDIT; REFUSED without
- * DFS_FEATURE_EXTENTS.
+ * is at the commit; `path` and the precondition are then not used. is_patch: see the part EDIT.
  * rewrites: the version of which the upload has unchanged bytes, whose replication and encryption it keeps; or
  * zeros.
  * separates_links: other hard links of the file at `path` keep their content; with DFS_SEPARATES_ALL, so do its open
@@ -195,7 +194,7 @@
 /* Lists the ranges that cannot be shared, as offsets in the concatenation of the sources, from `offset` on. Without
  * shares_all, these include blocks that their source does not use completely. Two ranges are joined if at most
  * join_bytes and no hole lie between them. NOT_FOUND: a source is gone. BAD_REQUEST: it is shorter, or no regular file.
- * REFUSED without DFS_FEATURE_EXTENTS. */
+ */
 #define DFS_FIELDS_M_PLAN_CLONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     LIST(S, sources, source, DFS_SOURCES_PAGE_MAX) DFS_U64(NUM, S, offset) \
     NUM(S, durability, uint8_t, 1, 0, DFS_DURABILITY_LAST) DFS_BOOL(NUM, S, shares_all) DFS_U64(NUM, S, join_bytes)

@@ -49,7 +49,7 @@
     ID(S, operation) TEXT(S, name, DFS_SETTING_NAME_BYTES_MAX) DFS_BOOL(NUM, S, is_set) DFS_U64(NUM, S, value) \
     TEXT(S, text, DFS_RECIPIENT_BYTES_MAX)
 
-/* enable: DFS_FEATURE_..., which cannot be disabled again; 0 changes nothing. REFUSED: a standby is too old. */
+/* enable: DFS_FEATURE_..., which cannot be disabled again; 0 changes nothing. REFUSED: it cannot begin yet. */
 #define DFS_FIELDS_M_FEATURES(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U32(NUM, S, enable)
 

@@ -11,7 +11,7 @@
     LIST(S, versions, version, DFS_LIST_PAGE_MAX)
 
 /* Lists removed and replaced versions whose paths begin with `prefix`, in no order. `next` is `after` of the next page;
- * 0: this is the last one. A page may be empty. wants_trees: with DFS_FEATURE_FORMAT_7, removed directories are listed
+ * 0: this is the last one. A page may be empty. wants_trees: removed directories are listed
  * too, as version 0, and the reply has one DELETION for each entry. */
 #define DFS_FIELDS_M_TRASH(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     TEXT(S, prefix, DFS_PATH_BYTES_MAX) DFS_U64(NUM, S, after) DFS_BOOL(NUM, S, wants_trees)
@@ -39,8 +39,7 @@
  * snapshot in which the client may read that version.
  *
  * use in SET_SNAPSHOT: enum dfs_snapshot_use. created_ms: the time to show, for a copy of a snapshot; 0: now.
- * A time more than an hour ahead also means now. Without DFS_FEATURE_FORMAT_7, UNDO means ORDINARY, and TEMPORARY is
- * REFUSED.
+ * A time more than an hour ahead also means now.
  *
  * may_be_removed in SNAPSHOTS: the directory need not exist any more; the snapshots that contain its path are listed.
  * SNAPSHOTS_PAGE has one RETENTION for each snapshot.
@@ -73,12 +72,12 @@
 
 /* Keeps a snapshot for at least keep_ms from now, unless it is deleted; 0 releases the hold. Needs 'r' on the directory
  * `within`, of which only `tick` and `folder` count. holder: any ID; an account has one hold for each ID and snapshot.
- * NOT_FOUND: the snapshot is gone. QUOTA_EXCEEDED: too many holds. REFUSED: the journal cannot store holds yet. */
+ * NOT_FOUND: the snapshot is gone. QUOTA_EXCEEDED: too many holds. */
 #define DFS_FIELDS_M_HOLD_SNAPSHOT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) PART(S, within, past) ID(S, holder) NUM(S, keep_ms, uint64_t, 8, 0, DFS_KEEP_MS_MAX)
 
 /* The snapshot expires no sooner than keep_ms from now. Needs 'w' on its directory, and 'a' for a protected snapshot or
- * for ends_holds. The reply's version is the tick. REFUSED without DFS_FEATURE_FORMAT_7. */
+ * for ends_holds. The reply's version is the tick. */
 #define DFS_FIELDS_M_KEEP_SNAPSHOT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) TEXT(S, name, DFS_PATH_BYTES_MAX) \
     NUM(S, keep_ms, uint64_t, 8, 0, DFS_KEEP_MS_MAX) DFS_BOOL(NUM, S, ends_holds)

@@ -17,12 +17,12 @@
 
 /* As JOIN. journal_seen: the newest position that metadata ever told this data server. mark_seen: the mark of the
  * epoch of that position; 0: none. accept: follow this journal even if it is older (--accept-older-journal). name:
- * what people call this server; empty in older programs. host: its failure domain below the zone; empty: the IP
+ * what people call this server. host: its failure domain below the zone; empty: the IP
  * address of `addr`.
  * filesystem: equal for data servers that report the same free space; 0: its space is its own, or that is not known.
  * release: see core/wire/release.h. http: see core/meta/targets.h.
  * Answered by JOINED_2 or by STATUS; of these only SUPERSEDED and the two texts below end the data server.
- * Data servers compare the texts, so they must never change. They come with DENIED, which older ones retry. */
+ * Data servers compare the texts, so they must never change. They come with DENIED. */
 #define DFS_WORDS_REMOVED \
     "this data server was removed from the cluster; to add it again with its blocks, run dfs join on this host"
 #define DFS_WORDS_REVOKED \
@@ -41,7 +41,7 @@
     LIST(S, grant_keys, grant_key, DFS_GRANT_KEYS_MAX) LIST(S, token_keys, token_key, DFS_TOKEN_KEYS_MAX)
 
 /* journal: the newest synced position; 0 as long as this epoch has changed no file. wall_ms: metadata's wall clock,
- * by which tokens are judged (core/base/token_clock.h); 0: an older metadata server does not tell it. auth_away_ms:
+ * by which tokens are judged (core/base/token_clock.h). auth_away_ms:
  * for how long auth has not answered metadata; 0: it answers.
  * is_early: the server gets new blocks during its inventory, so it must not hold back BLOCK_EVENTS. */
 #define DFS_FIELDS_M_JOINED_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
@@ -141,7 +141,7 @@
     NUM(S, inodes, uint8_t, 1, 0, DFS_INODES_NONE) DFS_U32(NUM, S, sync_ms) DFS_BOOL(NUM, S, has_read_errors) \
     DFS_BOOL(NUM, S, wants_scrub) DFS_BOOL(NUM, S, has_many_readers) \
     DFS_U64(NUM, S, scrubbed_s) DFS_U64(NUM, S, overhead_bytes) DFS_U64(NUM, S, eventual_bytes)
-/* The cluster has DFS_FEATURE_PACKS. urgent_ms: for so long, deleted blocks are to be erased from packs promptly.
+/* urgent_ms: for so long, deleted blocks are to be erased from packs promptly.
  * short_ms: for so long, a write or repair waits for the space that rewrites can free. */
 #define DFS_FIELDS_M_PACKING(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U32(NUM, S, urgent_ms) DFS_U32(NUM, S, short_ms)

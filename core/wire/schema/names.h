@@ -24,13 +24,13 @@
  * `in_folder` in a request: as a mount wants it. The folder around the path has to exist (NOT_FOUND, NOT_A_FOLDER), and
  * a file and a folder do not get the same path (IS_A_FOLDER, NOT_A_FOLDER, EXISTS). Otherwise folders that are missing
  * are made, and go with the last file in them.
- * Changes are made once for each `operation`, as those of version 1.
+ * Changes are made once for each `operation`.
  *
- * Version 6 adds `session` and `at`, which older clients leave zero. With `at`, the path is relative to that entry, as
+ * `session` and `at` may be zero. With `at`, the path is relative to that entry, as
  * in openat(2); an empty path means the entry itself, which may be a file that has lost its name. The scope is checked
  * against the resulting path. A change whose session has ended is refused with SESSION_ENDED.
  *
- * Version 8 adds the following fields.
+ * These fields occur in several requests.
  *
  * wants_details in LOOK and READ_FOLDER: the reply has one DETAILS for each item.
  *
@@ -72,7 +72,7 @@
     NUM(S, limit, uint32_t, 4, 1, DFS_LIST_PAGE_MAX) DFS_U64(NUM, S, session) DFS_U64(NUM, S, at) \
     LIST(S, within, past, 1) DFS_BOOL(NUM, S, wants_details)
 
-/* states: one for each item, for clients of version 6. folder: the directory itself, without its name.
+/* states: one for each item. folder: the directory itself, without its name.
  * is_filtered: the scope may hide some names. implied: the positions of the directories that exist only while they are
  * not empty; it is left empty for a session. */
 #define DFS_FIELDS_M_FOLDER_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
@@ -117,7 +117,7 @@
 /* Removes a file or link (kind FILE), which goes to the trash, or an empty folder. in_folder: the folder around it
  * stays, even if it becomes empty.
  * if_version: only this version; 0: any. is_object and the next two: see "the S3 gateway" below.
- * if_property: only a file whose property has this value; an absent one is empty. Ignored before version 8. */
+ * if_property: only a file whose property has this value; an absent one is empty. */
 #define DFS_FIELDS_M_UNLINK(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) NUM(S, kind, uint8_t, 1, DFS_KIND_FILE, DFS_KIND_FOLDER) \
     DFS_BOOL(NUM, S, in_folder) DFS_U64(NUM, S, if_version) DFS_U64(NUM, S, session) DFS_U64(NUM, S, at) \
@@ -167,8 +167,8 @@
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) LIST(S, properties, property, DFS_PROPERTIES_MAX) \
     DFS_BOOL(NUM, S, knows_versions) DFS_U64(NUM, S, object_version) DFS_BOOL(NUM, S, bypasses) DFS_U64(NUM, S, now_s)
 
-/* `xattrs` and `xattr` are encoded as core/wire/xattrs.h says; the latter holds exactly one attribute. Clients
- * before version 7 get only "user." attributes. may_pass: a directory above the scope is not refused, but shows only
+/* `xattrs` and `xattr` are encoded as core/wire/xattrs.h says; the latter holds exactly one attribute. 
+ * may_pass: a directory above the scope is not refused, but shows only
  * its ACLs. clears_set_group: setting an access ACL also clears the set-group-ID bit. */
 #define DFS_FIELDS_M_XATTRS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     TEXT(S, path, DFS_PATH_BYTES_MAX) NUM(S, kind, uint8_t, 1, 0, DFS_KIND_LAST) \
@@ -194,7 +194,7 @@
  * ends in '/', and otherwise a regular file. consumed: the same for a file that the commit also removes, without the
  * trash. discards: the version that is replaced or removed does not go to the trash.
  *
- * Version 9 adds versioned buckets (core/wire/object_version.h). Any change of a file in one is refused with READ_ONLY,
+ * Any change of a file in a versioned bucket (core/wire/object_version.h) is refused with READ_ONLY,
  * unless it has knows_versions. A commit then keeps the previous version, and an UNLINK adds a delete marker. LOOK also
  * finds the marker that hides a key.
  *
@@ -224,7 +224,7 @@
     DFS_BOOL(NUM, S, wants_versions) DFS_U64(NUM, S, after_version)
 
 /* With `more`, the next page has `next` as its `after`, and skips_below 0. A page may be empty.
- * now_ms: the server's wall time; 0 before version 8. versions: none, or the code of each object, which is 0 for a
+ * now_ms: the server's wall time. versions: none, or the code of each object, which is 0 for a
  * directory. next_version: the next page's after_version. */
 #define DFS_FIELDS_M_OBJECTS_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_BOOL(NUM, S, more) TEXT(S, next, DFS_PATH_BYTES_MAX + 1) LIST(S, objects, object, DFS_LIST_PAGE_MAX) \

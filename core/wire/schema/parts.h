@@ -16,7 +16,7 @@
 
 /* Values of small enums on the wire -------------------------------------------------------------------------------- */
 
-/* AVAILABLE (core/meta/copies/ack.h) needs version 8. Older clients are told QUORUM; the leader enforces the rest. */
+/* core/meta/copies/ack.h explains these. */
 enum dfs_ack { DFS_ACK_DEFAULT, DFS_ACK_ALL, DFS_ACK_QUORUM, DFS_ACK_AVAILABLE, DFS_ACK_LAST = DFS_ACK_AVAILABLE };
 enum dfs_durability {
     DFS_DURABILITY_DEFAULT,
@@ -26,10 +26,9 @@ enum dfs_durability {
 };
 enum dfs_precondition { DFS_IF_ANY, DFS_IF_ABSENT, DFS_IF_VERSION, DFS_IF_LAST = DFS_IF_VERSION };
 /* WRITE_QUORUM: as WRITE, and whoever sends the block hears of stored copies before the slowest server has answered
- * (BLOCK_WRITTEN). Only for clients and data servers of version 5. SEALED, beside one of the others: the block is
+ * (BLOCK_WRITTEN).  SEALED, beside one of the others: the block is
  * sealed, so data servers may send it outside TLS. CHECKED, beside SEALED: each receiver checks the bytes itself. A
- * replica needs the writer's tags (BLOCK_DATA_2), and a reader opens the block. Both are set only if the client and all
- * data servers of the grant have version 5. */
+ * replica needs the writer's tags (BLOCK_DATA_2), and a reader opens the block. */
 enum dfs_grant_operation {
     DFS_GRANT_READ = 1,
     DFS_GRANT_WRITE,
@@ -44,7 +43,7 @@ enum dfs_grant_operation {
 #define DFS_ROOM_FULL 1
 
 enum dfs_disk_state {
-    DFS_DISK_STATE_UNREPORTED,  /* by an older server */
+    DFS_DISK_STATE_UNREPORTED,  /* not known */
     DFS_DISK_STATE_UNCONFIRMED, /* it has not completed a write yet, or is slow at present */
     DFS_DISK_STATE_OK,
     DFS_DISK_STATE_NEARLY_FULL,
@@ -89,8 +88,7 @@ const char *dfs_node_state_name(enum dfs_node_state state);
 
 #define DFS_SIZE_UNKNOWN UINT64_MAX
 
-/* What a name stands for. In a question, ANY means a folder, or else anything else. Clients older than
- * version 6 see FIFOs and sockets as empty files. */
+/* What a name stands for. In a question, ANY means a folder, or else anything else. */
 enum dfs_kind {
     DFS_KIND_ANY,
     DFS_KIND_FILE,
@@ -107,9 +105,9 @@ enum dfs_kind {
 #define DFS_SETS_GID 4u
 #define DFS_SETS_MODIFIED 8u
 #define DFS_SETS_ALL 15u
-/* Only in a commit, since version 7: the file keeps its present mode, but for the bits that a write clears. */
+/* Only in a commit: the file keeps its present mode, but for the bits that a write clears. */
 #define DFS_SETS_NO_SET_ID 16u
-/* Only in a commit, since version 8: no program has chosen the modification time, so the server may advance it. */
+/* Only in a commit: no program has chosen the modification time, so the server may advance it. */
 #define DFS_SETS_WRITE_TIME 32u
 #define DFS_SETS_OF_COMMIT (DFS_SETS_ALL | DFS_SETS_NO_SET_ID | DFS_SETS_WRITE_TIME)
 
@@ -152,7 +150,7 @@ static inline bool dfs_generations_have_swap(uint32_t earlier, uint32_t later)
 /* How many inodes a data server's file system has left. Each replica needs one. */
 enum dfs_inodes { DFS_INODES_PLENTY, DFS_INODES_FEW, DFS_INODES_NONE };
 
-/* A spare upload has one placed block but no file yet; its commit ends it with UPLOAD_LOST. From protocol 7 on, an
+/* A spare upload has one placed block but no file yet; its commit ends it with UPLOAD_LOST. An
  * empty upload can use one too. */
 enum dfs_spare {
     DFS_SPARE_NONE,
@@ -161,7 +159,7 @@ enum dfs_spare {
     DFS_SPARE_LAST = DFS_SPARE_USE
 };
 /* Where the bytes of a patch come from: the next ones of the upload, nowhere, the same offsets of `base`, or the
- * commit's next source (version 7). */
+ * commit's next source. */
 enum dfs_patch_source {
     DFS_PATCH_UPLOAD,
     DFS_PATCH_HOLE,
@@ -345,7 +343,7 @@ enum dfs_lock_type { DFS_LOCK_NONE, DFS_LOCK_SHARED, DFS_LOCK_EXCLUSIVE };
     DFS_U32(NUM, S, wanted) TEXT(S, why, DFS_WORDS_BYTES_MAX) TEXT(S, queue, DFS_WORDS_BYTES_MAX) \
     DFS_U64(NUM, S, position) DFS_U64(NUM, S, eta_ms)
 
-/* Parts of messages of version 5. Their fields never change. A message that needs more adds a list of another part. */
+/* The fields of a part never change. A message that needs more adds a list of another part. */
 #define DFS_FIELDS_NOTE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) TEXT(S, words, DFS_WORDS_BYTES_MAX)
 /* Blocks on data servers that no file has, by the epoch that drew their file ids (core/meta/copies/deletion.h). due_ms:
  * wall time at which metadata removes them by itself; 0: only an operator does. */
@@ -393,7 +391,7 @@ enum dfs_standby_role { DFS_STANDBY_OF_ETCD, DFS_STANDBY_IN_SYNC, DFS_STANDBY_SP
     DFS_BOOL(NUM, S, fenced) DFS_BOOL(NUM, S, draining) TEXT(S, gone, DFS_WORDS_BYTES_MAX) DFS_U64(NUM, S, gone_ms) \
     DFS_U64(NUM, S, certificate_ends_ms) DFS_U64(NUM, S, answer_us) DFS_BOOL(NUM, S, slow)
 
-/* What programs may set. mode: permission bits. modified_ns: since 1970; an int64_t in version 6. */
+/* What programs may set. mode: permission bits. modified_ns: since 1970, as an int64_t. */
 #define DFS_FIELDS_ATTRIBUTES(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     NUM(S, mode, uint32_t, 4, 0, 07777) DFS_U32(NUM, S, uid) DFS_U32(NUM, S, gid) DFS_U64(NUM, S, modified_ns)
 /* What programs see of a name. kind: not ANY. entry: stays the same while the file or folder exists,
@@ -419,8 +417,6 @@ enum dfs_standby_role { DFS_STANDBY_OF_ETCD, DFS_STANDBY_IN_SYNC, DFS_STANDBY_SP
 /* The key of the tags for one replica of a block, and the tag of one chunk for it (core/wire/grant.h). */
 #define DFS_FIELDS_TAG_KEY(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) KEY(S, key, 32)
 #define DFS_FIELDS_TAG(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) FIXED(S, bytes, 16)
-
-/* Parts of messages of version 6. */
 
 /* Complements the item of a file. generation: changes when the content is replaced, not when it is edited.
  * is_reserved: it has not been committed yet. is_removed: it has no name any more. is_async: as in LOOKED.
@@ -511,7 +507,7 @@ enum dfs_standby_role { DFS_STANDBY_OF_ETCD, DFS_STANDBY_IN_SYNC, DFS_STANDBY_SP
 /* An entry of OBJECTS_PAGE. The item's name is its whole path, and that of a directory ends in '/'. */
 #define DFS_FIELDS_OBJECT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     PART(S, item, item) LIST(S, properties, property, DFS_OBJECT_PROPERTIES_MAX)
-/* A client older than version 6. The port of `addr` is 0. seen_ms: the wall time of its last message. */
+/* A client that should be upgraded. The port of `addr` is 0. seen_ms: the wall time of its last message. */
 #define DFS_FIELDS_OLD_CLIENT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     TEXT(S, user, DFS_USER_BYTES_MAX) ADDR(S, addr) DFS_U16(NUM, S, version) DFS_U64(NUM, S, seen_ms)
 
@@ -561,7 +557,7 @@ enum dfs_standby_role { DFS_STANDBY_OF_ETCD, DFS_STANDBY_IN_SYNC, DFS_STANDBY_SP
     PART(S, report, service_report) TEXT(S, account, DFS_USER_BYTES_MAX) DFS_U64(NUM, S, reported_ms) \
     DFS_U64(NUM, S, succeeded_ms)
 
-/* The hard links that an account has made, and their limit. Zeros for a directory, and from an older server. */
+/* The hard links that an account has made, and their limit. Zeros for a directory. */
 #define DFS_FIELDS_LINKS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, count) DFS_BOOL(NUM, S, is_limited) DFS_U64(NUM, S, max)
 
@@ -583,8 +579,6 @@ enum dfs_standby_role { DFS_STANDBY_OF_ETCD, DFS_STANDBY_IN_SYNC, DFS_STANDBY_SP
 /* How many servers run a release (core/wire/release.h). */
 #define DFS_FIELDS_RELEASE_COUNT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U32(NUM, S, release) DFS_U32(NUM, S, servers)
-
-/* Parts of messages of version 8. */
 
 /* The content key and the ID of a version, usually in another cluster, that a file was copied from. The server stores
  * them without checking, and drops them with any change of the content. Zeros: none. */

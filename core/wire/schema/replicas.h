@@ -11,8 +11,7 @@
     TEXT(S, prefix, DFS_PATH_BYTES_MAX) TEXT(S, after, DFS_PATH_BYTES_MAX)
 
 /* paths: the damaged files, and with status OK those that are whole but have misplaced replicas. With `more`, a last
- * entry with status OK only says where the next page begins. EXISTS: replicas differ; older clients get
- * BLOCK_CORRUPT. */
+ * entry with status OK only says where the next page begins. EXISTS: replicas differ. */
 #define DFS_FIELDS_M_FSCK_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_BOOL(NUM, S, more) \
     DFS_U64(NUM, S, files) \
@@ -27,7 +26,7 @@
 
 /* A data server that is permanently gone leaves the list. force: also if the last copies of blocks may be there.
  * revoke: it may be a member still; it is none from now on, and never again. stays_out: it can return only with
- * a certificate that replaces its present one; releases before 0.6 ignore this. Answered by CHANGED. */
+ * a certificate that replaces its present one. Answered by CHANGED. */
 #define DFS_FIELDS_M_FORGET(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) ID(S, node) DFS_BOOL(NUM, S, force) DFS_BOOL(NUM, S, revoke) \
     TEXT(S, service, DFS_SERVICE_NAME_BYTES_MAX) /* if not empty, forget this instead of `node` */ \

@@ -124,7 +124,7 @@
 
 /* Sent with request ID 0. With a lease: `entry` is a directory, and the client answers with LEASE_RETURN. Otherwise
  * it is a file, and the client answers with an exact LOCK.
- * name, serial: from version 7 on, only this name may be recalled. A client that returns the serial keeps the lease,
+ * name, serial: only this name may be recalled. A client that returns the serial keeps the lease,
  * which does not cover that name or the directory's times for DFS_EXCLUDED_NS. With serial 0 it returns the whole
  * lease. */
 #define DFS_FIELDS_M_RECALL(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \

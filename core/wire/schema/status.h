@@ -91,7 +91,7 @@ enum dfs_backup_kind { DFS_BACKUP_UNKNOWN, DFS_BACKUP_METADATA, DFS_BACKUP_CLUST
 
 /* Asks what the cluster would be without these data servers. Metadata goes through all blocks, from number `next` on; 0
  * begins. Needs mode 'a' on the whole cluster.
- * hosts: whole hosts that stop too, by name (version 8). */
+ * hosts: whole hosts that stop too, by name. */
 #define DFS_WITHOUT_NODES_MAX 64
 #define DFS_FIELDS_M_WITHOUT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     LIST(S, nodes, member, DFS_WITHOUT_NODES_MAX) DFS_U32(NUM, S, next) LIST(S, hosts, note, DFS_WITHOUT_NODES_MAX)

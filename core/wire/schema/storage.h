@@ -31,7 +31,7 @@ enum dfs_storage_action { DFS_STORAGE_LIST, DFS_STORAGE_SET, DFS_STORAGE_LAST = 
 
 /* SET gives the directory `path` an enum dfs_label, and NONE removes its label. NOT_ENOUGH_NODES: the cluster cannot
  * hold the code. PRECONDITION_FAILED: coded blocks would survive fewer hosts than replicas, which needs `is_confirmed`.
- * REFUSED without DFS_FEATURE_ERASURE. next: 0 for the first page of a LIST. */
+ * next: 0 for the first page of a LIST. */
 #define DFS_FIELDS_M_STORAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     NUM(S, action, uint8_t, 1, 0, DFS_STORAGE_LAST) TEXT(S, path, DFS_PATH_BYTES_MAX) DFS_U8(NUM, S, label) \
     DFS_BOOL(NUM, S, is_confirmed) DFS_U32(NUM, S, next)

@@ -26,14 +26,14 @@
     PART(S, trash_limit, trash_limit)
 
 /* Changes the limits that are selected. A quota whose limits are all DFS_UNLIMITED is removed. Only an account
- * can have links_max, and only a directory trash_max. An older server ignores them. */
+ * can have links_max, and only a directory trash_max. */
 #define DFS_FIELDS_M_SET_QUOTA(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) DFS_BOOL(NUM, S, is_account) \
     DFS_BOOL(NUM, S, sets_files) DFS_U64(NUM, S, files_max) DFS_BOOL(NUM, S, sets_bytes) DFS_U64(NUM, S, bytes_max) \
     DFS_BOOL(NUM, S, sets_links) DFS_U64(NUM, S, links_max) \
     DFS_BOOL(NUM, S, sets_trash) DFS_U64(NUM, S, trash_max)
 
-/* `next` is `after` of the next page; 0: this is the last one. links: one for each quota; none from an older server. */
+/* `next` is `after` of the next page; 0: this is the last one. links: one for each quota. */
 #define DFS_FIELDS_M_QUOTAS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, after)
 #define DFS_FIELDS_M_QUOTAS_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
