@@ -103,10 +103,11 @@ PREVIOUS_PROTOCOL = 9
 EARLIER = (
     (r"dfs_peer_is_previous|dfs_previous_\w+",
      ("core/wire/previous.?", "core/data/member/hello.c", "core/meta/access/hello.c", "core/meta/persist/earlier.c",
-      "core/meta/sessions/mounts.c", "core/meta/tree/item.c")),
+      "core/meta/sessions/mounts.c", "core/meta/tree/item.c", "core/files/cache/session.c",
+      "core/files/calls/defaults.c")),
     (r"DFS_PROTOCOL_PREVIOUS", ("core/wire/previous.c", "core/wire/version.?", "core/data/member/control.c")),
     (r"DFS_FEATURE_(EXTENTS|SNAPSHOTS|FORMAT_\d|PACKS|STREAM|ERASURE)",
-     ("core/wire/schema/*.h", "core/meta/persist/earlier.c", "apps/cli/admin/cmd_features.c")),
+     ("core/wire/schema/*.h", "core/wire/previous.c", "core/meta/persist/earlier.c", "apps/cli/admin/cmd_features.c")),
     (r"meta/persist/earlier\.h",
      ("core/meta/meta.c", "core/meta/persist/[abe]*.[ch]", "core/meta/persist/replay.c", "core/meta/failover/upgrade.c",
       "core/meta/failover/servers.c", "core/meta/failover/standby.c", "core/meta/failover/stream.c")),

@@ -750,19 +750,11 @@ const struct dfs_sparse *dfs_local_source_skip_holes(struct dfs_local *local, ui
     handle->sparse =
         dfs_sparse_scan(handle->fd, handle->start, (uint64_t)handle->was.st_size - handle->start, most_ranges);
     /* Only a pull reports a change, and a file without data would have none. */
-    if (handle->sparse != NULL && has_changed(handle, UINT64_MAX))
-        dfs_local_source_read_holes(local, number);
+    if (handle->sparse != NULL && has_changed(handle, UINT64_MAX)) {
+        dfs_sparse_free(handle->sparse);
+        handle->sparse = NULL;
+    }
     return handle->sparse;
-}
-
-void dfs_local_source_read_holes(struct dfs_local *local, uint64_t number)
-{
-    struct handle *handle = source_handle(local, number);
-
-    if (handle == NULL)
-        return;
-    dfs_sparse_free(handle->sparse);
-    handle->sparse = NULL;
 }
 
 enum dfs_status dfs_local_source_descriptor(struct dfs_local *local, int descriptor, uint64_t *ret_number,

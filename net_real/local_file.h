@@ -89,9 +89,8 @@ enum dfs_status dfs_local_sink_descriptor(struct dfs_local *local, int descripto
 void dfs_local_source_grows(struct dfs_local *local, uint64_t number);
 
 /* If the source is a sparse file, pulls skip its holes from now on. Returns its ranges (sparse.h), which the source
- * owns, or NULL if nothing has changed. The second function undoes that. Call both before the first pull. */
+ * owns, or NULL if nothing has changed. Call this before the first pull. */
 const struct dfs_sparse *dfs_local_source_skip_holes(struct dfs_local *local, uint64_t number, size_t most_ranges);
-void dfs_local_source_read_holes(struct dfs_local *local, uint64_t number);
 
 /* These register the caller's own functions. */
 enum dfs_status dfs_local_source_custom(struct dfs_local *local, const struct dfs_local_source_ops *ops, void *ctx,

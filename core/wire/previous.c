@@ -41,6 +41,11 @@ bool dfs_previous_redirect_at_meta(struct dfs_link *link, uint32_t request, cons
     return !hello->is_extended;
 }
 
+bool dfs_previous_lacks_extents(uint32_t features)
+{
+    return (features & DFS_FEATURE_EXTENTS) == 0;
+}
+
 uint32_t dfs_previous_mode(enum dfs_mount_acls acls, struct dfs_text xattrs, uint32_t mode)
 {
     struct dfs_xattrs_text filled;

@@ -26,6 +26,10 @@ uint16_t dfs_previous_version_at_meta(const struct dfs_link *link, const struct 
  * This reply makes them offer their version again. false: it is another HELLO, and nothing was sent. */
 bool dfs_previous_redirect_at_meta(struct dfs_link *link, uint32_t request, const struct dfs_m_hello *hello);
 
+/* Whether these are the features of a leader of 0.6 that was created without extents. A mount could lose what it
+ * accepts there. */
+bool dfs_previous_lacks_extents(uint32_t features);
+
 /* How much of a mount's permission checks a leader knows. Mounts of 0.6 may ignore ACLs, and say so only in RENEW. */
 enum dfs_mount_acls { DFS_ACLS_NO_CONCERN, DFS_ACLS_UNKNOWN, DFS_ACLS_IGNORED, DFS_ACLS_ENFORCED };
 

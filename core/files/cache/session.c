@@ -8,6 +8,7 @@
 #include "core/files/dirty/upload.h"
 #include "core/files/cache/listed.h"
 #include "core/files/state/mode.h"
+#include "core/wire/previous.h"
 
 #include <string.h>
 
@@ -313,7 +314,7 @@ static void on_opened(struct files_call *call, const struct dfs_client_result *r
     const struct dfs_client_result refusal = {.status = DFS_REFUSED, .words = dfs_files_upgrade_words};
     const bool is_open = result->status == DFS_OK && opened->block_bytes > 0;
 
-    session->is_refused = is_open && dfs_files_has_kernel(files) && dfs_files_needs_upgrade(opened->features);
+    session->is_refused = is_open && dfs_files_has_kernel(files) && dfs_previous_lacks_extents(opened->features);
     if (is_open && !session->is_refused) {
         begin(files, opened);
         trace_state(files, "session_opened");

@@ -60,13 +60,7 @@ void dfs_files_on_leave(struct dfs_files *files, uint64_t id);
 /* For a program whose mount is fenced. */
 extern const char dfs_files_fenced_words[];
 
-/* Whether these are the features of a cluster that no leader of this release has migrated yet. A mount could lose what
- * it accepts there, so it refuses all changes with these words. */
-static inline bool dfs_files_needs_upgrade(uint32_t features)
-{
-    return (features & DFS_FEATURE_EXTENTS) == 0;
-}
-
+/* For a change that is refused because the leader is of the previous release, and lacks extents. */
 extern const char dfs_files_upgrade_words[];
 
 extern const struct dfs_gate dfs_files_session_gate;

@@ -4,6 +4,7 @@
 #include "core/files/cache/session.h"
 #include "core/files/dirty/dirty.h"
 #include "core/files/locks/locks.h"
+#include "core/wire/previous.h"
 
 static void on_defaults(struct files_call *call, const struct dfs_client_result *result)
 {
@@ -15,7 +16,7 @@ static void on_defaults(struct files_call *call, const struct dfs_client_result 
         dfs_files_end_status(request, result->status, result->words);
         return;
     }
-    if (dfs_files_needs_upgrade(done->features)) {
+    if (dfs_previous_lacks_extents(done->features)) {
         dfs_files_end_status(request, DFS_REFUSED, dfs_files_upgrade_words);
         return;
     }

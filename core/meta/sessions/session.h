@@ -65,7 +65,6 @@ struct meta_clients {
     dfs_time_ns reported_at; /* mono: the least `reported_at` of the sessions that have not lapsed */
     dfs_time_ns due;         /* mono: sessions are examined again */
     dfs_time_ns full_at;     /* mono: when a block last found no space; 0: never */
-    dfs_time_ns locked_at;   /* mono: of the last LOCK; 0: never */
     struct meta_turn turns[META_TURNS]; /* by hash of the entry; a collision only costs a turn */
     struct meta_reservation_scan scan;
     dfs_wall_ns begun_wall;

@@ -193,8 +193,8 @@
 
 /* Lists the ranges that cannot be shared, as offsets in the concatenation of the sources, from `offset` on. Without
  * shares_all, these include blocks that their source does not use completely. Two ranges are joined if at most
- * join_bytes and no hole lie between them. NOT_FOUND: a source is gone. BAD_REQUEST: it is shorter, or no regular file.
- */
+ * join_bytes and no hole lie between them. NOT_FOUND: a source is gone. BAD_REQUEST: it is shorter, or no regular
+ * file. */
 #define DFS_FIELDS_M_PLAN_CLONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     LIST(S, sources, source, DFS_SOURCES_PAGE_MAX) DFS_U64(NUM, S, offset) \
     NUM(S, durability, uint8_t, 1, 0, DFS_DURABILITY_LAST) DFS_BOOL(NUM, S, shares_all) DFS_U64(NUM, S, join_bytes)
