@@ -76,7 +76,8 @@ install(FILES ${packages}/dfs.zsh DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/vendo
 install(FILES ${packages}/dfs.fish DESTINATION ${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d COMPONENT dfs-client)
 # dfs-server and dfs-mount depend on dfs-client. The layout is that of the source tree, so that relative links work.
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/dfs COMPONENT dfs-client)
-install(FILES ${PROJECT_SOURCE_DIR}/SECURITY.md DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/dfs COMPONENT dfs-client)
+install(FILES ${PROJECT_SOURCE_DIR}/SECURITY.md ${PROJECT_SOURCE_DIR}/CHANGELOG.md
+        DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/dfs COMPONENT dfs-client)
 install(FILES ${packages}/alerts.yml ${packages}/dashboard.json DESTINATION ${CMAKE_INSTALL_DATADIR}/dfs COMPONENT dfs-server)
 foreach(package server client)
   install(FILES ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/dfs-${package} RENAME copyright COMPONENT dfs-${package})

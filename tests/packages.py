@@ -97,7 +97,7 @@ def test_manual_pages_and_completions() -> None:
 
 def test_the_manual_is_installed() -> None:
     source = pathlib.Path(__file__).resolve().parent.parent
-    for path in (source / "SECURITY.md", *source.glob("docs/**/*.*")):
+    for path in (source / "SECURITY.md", source / "CHANGELOG.md", *source.glob("docs/**/*.*")):
         installed = TOP / "root/usr/share/doc/dfs" / path.relative_to(source)
         expect(installed.is_file(), f"{path.relative_to(source)} is not installed")
     for unit in UNITS.iterdir():

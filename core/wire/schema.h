@@ -5,14 +5,15 @@
  * metadata server, printers, goldens and the Wireshark dissector are generated from them. Numbers never change, so a new
  * message goes at the end. core/README.md has the recipe for a new request.
  *
- * The fields of messages numbered below 100 never change. The others can grow: a new field goes at the end and must allow
- * zero. A reader ignores fields that it does not know, and reads zeros (empty texts and lists) for fields that an older
- * sender left out.
+ * The fields of messages numbered below 100 never change. The others can grow: a new field goes at the end and must
+ * allow zero. A reader ignores fields that it does not know, and reads zeros (empty texts and lists) for fields that an
+ * older sender left out.
  *
- * Some messages below 100 have more fields in a second encoding with its own frame type (EXTENDED). Such a message still
- * has one number and one struct, with the fields of both encodings. Its member `is_extended` selects the encoding when it
- * is sent, and is set when it is decoded; fields that the encoding lacks are not sent, and decode as zero. The choice has
- * a meaning for STATUS, BLOCK_READ, BLOCK_DATA, COPY, VERIFY and VERIFY_DONE. All others are sent in the second encoding.
+ * Some messages below 100 have more fields in a second encoding with its own frame type (EXTENDED). Such a message
+ * still has one number and one struct, with the fields of both encodings. Its member `is_extended` selects the encoding
+ * when it is sent, and is set when it is decoded; fields that the encoding lacks are not sent, and decode as zero. The
+ * choice has a meaning for STATUS, BLOCK_READ, BLOCK_DATA, COPY, VERIFY and VERIFY_DONE. All others are sent in the
+ * second encoding.
  *
  * HELLO_2 and JOIN_2 offer a range of versions; WELCOME and JOINED_2 name the one that both sides use (version.h).
  *

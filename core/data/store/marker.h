@@ -42,8 +42,8 @@ bool data_marker_decode(const struct data_marker *marker, const uint8_t *bytes, 
 /* Writes a marker in place of any other, durably. written() is called once; after OK the store is found. */
 void data_marker_write(struct data_marker *marker, void (*written)(void *owner, enum dfs_status status), void *owner);
 
-/* Writes this server's marker again in today's format, durably. It is overwritten within one sector, so a crash leaves the old or
- * the new one. written() is called once, in a later step, unless the owner forgets its `ios`. */
+/* Writes this server's marker again in today's format, durably. It is overwritten within one sector, so a crash
+ * leaves the old or the new one. written() is called once, in a later step, unless the owner forgets its `ios`. */
 void data_marker_convert(struct data_marker *marker, struct dfs_list *ios,
                          void (*written)(void *owner, enum dfs_status status), void *owner);
 

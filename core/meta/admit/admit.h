@@ -2,7 +2,7 @@
  * admit.h - the one path by which a client's request reaches its handler.
  *
  * The stages run in this order: token, session, resolution of paths, scope, earlier outcome, read-only paths, journal
- * space, journal format, leases, new names, rows for snapshots. Each takes what it needs from the request's intent
+ * space, leases, new names, rows for snapshots. Each takes what it needs from the request's intent
  * (access/request.h), and may answer or park the request. The handler only decides and appends. Its result goes to
  * finish.h.
  *

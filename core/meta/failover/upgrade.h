@@ -1,5 +1,5 @@
 /*
- * upgrade.h - metadata servers of different releases that share a journal. Each reports the newest format that it reads.
+ * upgrade.h - metadata servers of different releases that share a journal. Each reports the newest format it reads.
  */
 #ifndef DFS_CORE_META_FAILOVER_UPGRADE_H
 #define DFS_CORE_META_FAILOVER_UPGRADE_H
