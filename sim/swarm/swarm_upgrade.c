@@ -4,6 +4,8 @@
 #include "core/wire/previous.h"
 #include "sim/swarm/swarm_stream.h"
 
+#include <stdio.h>
+
 #define ROLLING_PERCENT 25    /* of the seeds that can have it, which are about half */
 #define EARLIER_PERCENT 4     /* of the others */
 #define UNFINISHED_PERCENT 20 /* of the rolling upgrades with several metadata servers */
@@ -60,15 +62,16 @@ static struct sim_fault *add_crash(struct upgrade *upgrade, int64_t at_ns, int64
     return fault;
 }
 
-/* Before or just after the migration is committed. The next leader may be of the previous release. */
-static void interrupt_failover(struct upgrade *upgrade)
+/* Before or just after the step is committed. The next leader may be of the previous release. */
+static void interrupt(struct upgrade *upgrade, const char *mark)
 {
     struct sim_fault *fault = add_crash(upgrade, 0, 4000);
 
     sim_host_refs_add(&fault->hosts, SIM_HOST_LEADER, 0);
     fault->triggered = true;
     fault->after_ns = (MS(1) << roll(upgrade, 0, 12)) / 4;
-    fault->on = (struct sim_trigger){.event = SIM_EVENT_FAILOVER, .nth = 1};
+    fault->on = (struct sim_trigger){.event = SIM_EVENT_MARK, .nth = 1};
+    (void)snprintf(fault->on.mark, sizeof fault->on.mark, "%s", mark);
 }
 
 /* The leader is not always the last, as the manual asks, because a failover can precede its turn. */
@@ -89,11 +92,10 @@ static void upgrade_metadata(struct upgrade *upgrade)
         if (restarts && i < upgraded)
             sim_host_refs_add(&add_crash(upgrade, at_ns + MS(1), 500)->hosts, SIM_HOST_META, server);
     }
-    if (restarts && count > 1 && hits(upgrade, 60))
-        interrupt_failover(upgrade);
-    /* Around the last step, which follows the report of the last server. */
+    if (restarts && hits(upgrade, 60))
+        interrupt(upgrade, "upgrade.migrated");
     if (restarts && hits(upgrade, 30))
-        sim_host_refs_add(&add_crash(upgrade, at_ns + MS(roll(upgrade, 20, 1000)), 500)->hosts, SIM_HOST_LEADER, 0);
+        interrupt(upgrade, "upgrade.completed");
 }
 
 /* These restart only through the seed's other faults. */

@@ -1,9 +1,7 @@
 /*
  * versions: two programs use the newest protocol that both offer, so no fault may leave them with an older one.
  *
- * A metadata server that restarts looks like one of version 1, and is then greeted with the old HELLO. But it admits no
- * data server with the old JOINED, and no client opens or commits a file on a connection that began with that HELLO.
- * Connections to data servers negotiate nothing: what they use is in the grant, and follows from these two.
+ * No program of this release sends the first encoding of a request, which only the previous release still does.
  */
 #include "core/base/arena.h"
 #include "core/base/minmax.h"
@@ -11,7 +9,7 @@
 #include "sim/checkers/checkers.h"
 
 struct state {
-    struct dfs_map old; /* of uint64_t: connections to a metadata server that have fallen back to an older version */
+    struct dfs_map old; /* of uint64_t: connections on which a JOINED with the wrong version was sent */
     struct dfs_arena arena;
 };
 
@@ -31,12 +29,6 @@ static void close_state(struct sim_run *run, void *arg)
     (void)run;
     dfs_map_close(&state->old);
     dfs_arena_close(&state->arena);
-}
-
-/* Whether the message has the encoding of version 1. */
-static bool is_old(const struct sim_seen *seen)
-{
-    return !seen->message->injected && sim_message_number(seen->message) == seen->number;
 }
 
 static uint16_t common_version(const struct sim_seen *seen)
@@ -77,30 +69,23 @@ static void on_joined(struct sim_run *run, void *arg, const struct sim_seen *see
                           common_version(seen));
 }
 
-static void on_hello(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
-{
-    (void)when;
-    if (is_old(seen) && sim_host_peer(seen->message->from)->kind == DFS_PEER_CLIENT &&
-        sim_checker_role(run, seen->message->to) == DFS_ROLE_META)
-        remember(arg, seen->message->conn);
-}
-
 static void on_request(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
 {
-    const struct state *state = arg;
-    const uint64_t conn = seen->message->conn;
+    const struct sim_message *message = seen->message;
+    const bool is_first_encoding = sim_message_number(message) == seen->number;
 
-    (void)when;
-    if (state->old.count > 0 && !seen->message->injected && dfs_map_find(&state->old, &conn) != NULL)
-        sim_run_violation(
-            run, "versions", seen->message->from,
-            "sent %s on a connection that fell back to protocol version 1, although both sides support a newer one",
-            dfs_message_name(seen->number));
+    (void)arg, (void)when;
+    if (!is_first_encoding || message->injected || sim_checker_role(run, message->from) == DFS_ROLE_NONE)
+        return;
+    if (!sim_node_is_previous(sim_host_user(message->from)))
+        sim_run_violation(run, "versions", message->from, "sent %s in its first encoding",
+                          dfs_message_name(seen->number));
 }
 
 static const struct sim_message_hook messages[] = {
     {.number = DFS_MSG_JOINED, .when = SIM_SENT | SIM_DELIVERED, .seen = on_joined},
-    {.number = DFS_MSG_HELLO, .when = SIM_DELIVERED | SIM_BLIND, .seen = on_hello},
+    {.number = DFS_MSG_HELLO, .when = SIM_SENT | SIM_BLIND, .seen = on_request},
+    {.number = DFS_MSG_JOIN, .when = SIM_SENT | SIM_BLIND, .seen = on_request},
     {.number = DFS_MSG_PUT_OPEN, .when = SIM_SENT | SIM_BLIND, .seen = on_request},
     {.number = DFS_MSG_PUT_COMMIT, .when = SIM_SENT | SIM_BLIND, .seen = on_request},
     {.number = DFS_MSG_GET_OPEN, .when = SIM_SENT | SIM_BLIND, .seen = on_request},
