@@ -194,14 +194,21 @@ bool life_try_mount(struct sim_lifecycle *life, const struct sim_inodes_change *
 
 /* Whole files ------------------------------------------------------------------------------------------------------ */
 
-static void write_one(struct life_program *program, uint64_t handle, struct life_write write, bool appends)
+/* Whether a mount has refused the last write for a quota, which the model must predict for the commit. */
+static bool is_refused_early(const struct sim_lifecycle *life, const struct life_program *program,
+                             enum dfs_status status)
+{
+    return program->is_mount && status == DFS_QUOTA_EXCEEDED && (life->permitted & SIM_STATUS_BIT(status)) != 0;
+}
+
+static enum dfs_status write_one(struct life_program *program, uint64_t handle, struct life_write write, bool appends)
 {
     uint8_t bytes[SIM_PROGRAM_BYTES_MAX];
     const struct dfs_files_write call = {
         .handle = handle, .offset = write.offset, .bytes = write.bytes, .appends = appends};
 
     sim_content_fill(write.key, 0, bytes, write.bytes);
-    (void)sim_program_expect(&program->calls, "write", sim_program_write(&program->calls, call, bytes));
+    return sim_program_write(&program->calls, call, bytes);
 }
 
 static struct sim_inodes_change draw_file(struct sim_lifecycle *life, const struct life_program *program, uint32_t name,
@@ -219,8 +226,8 @@ static struct sim_inodes_change draw_file(struct sim_lifecycle *life, const stru
     return change;
 }
 
-/* Each piece is shared or written, in any order. `source` has this content. */
-static void copy_pieces(struct sim_lifecycle *life, struct life_program *program, uint64_t source, uint64_t handle,
+/* Each piece is shared or written, in any order. `source` has this content. false: a quota has refused one. */
+static bool copy_pieces(struct sim_lifecycle *life, struct life_program *program, uint64_t source, uint64_t handle,
                         const struct sim_bytes *content)
 {
     const uint32_t cuts[] = {0, life_draw(life, 2) == 0 ? life_draw(life, content->size) : 0, content->size};
@@ -239,35 +246,59 @@ static void copy_pieces(struct sim_lifecycle *life, struct life_program *program
 
         if (status == DFS_REFUSED)
             status = sim_program_write(&program->calls, write, content->at + offset);
+        if (is_refused_early(life, program, status))
+            return false;
         if (sim_program_expect(&program->calls, "copy", status))
             SIM_EQUAL(life->owner, program->calls.result.count, bytes);
     }
+    return true;
 }
 
-/* As cp does: creates or truncates the file, writes it or copies the handle `source` (0: none), and closes it. */
-static void store(struct sim_lifecycle *life, struct life_program *program, struct sim_inodes_change change,
-                  struct life_write write, uint64_t source)
+/* false: a quota has refused the write. */
+static bool write_whole(struct sim_lifecycle *life, struct life_program *program, uint64_t handle,
+                        struct life_write write)
+{
+    const enum dfs_status status = write_one(program, handle, write, false);
+
+    if (is_refused_early(life, program, status))
+        return false;
+    (void)sim_program_expect(&program->calls, "write", status);
+    return true;
+}
+
+/* Creates or truncates the file, writes it or copies the handle `source` (0: none), and closes it. */
+static enum dfs_status write_and_close(struct sim_lifecycle *life, struct life_program *program,
+                                       const struct sim_inodes_change *change, struct dfs_files_name at, uint64_t node,
+                                       struct life_write write, uint64_t source)
 {
     struct sim_program *calls = &program->calls;
-    const struct dfs_files_name at = walk(life, program, change.name);
-    const uint64_t node = look_up(life, program, at, change.name);
     const struct dfs_files_access access = {.writes = true, .truncates = node != 0};
-    const struct dfs_w_attributes *attributes = &change.attributes;
-    enum dfs_status status = node != 0 ? SIM_CALL(calls, OPEN, open, node, access)
-                                       : SIM_CALL(calls, CREATE, make, at.parent, at.name, attributes->mode,
-                                                  attributes->uid, attributes->gid, .access = access);
+    const struct dfs_w_attributes *attributes = &change->attributes;
+    const enum dfs_status status = node != 0 ? SIM_CALL(calls, OPEN, open, node, access)
+                                             : SIM_CALL(calls, CREATE, make, at.parent, at.name, attributes->mode,
+                                                        attributes->uid, attributes->gid, .access = access);
     const uint64_t handle = calls->result.handle;
 
     for (struct life_program *other = life->programs; other < life->programs + SIM_INODES_DESCRIPTORS; other++)
         other->may_be_empty |= program->is_posix && other->is_posix &&
-                               descriptor_of(life, other)->inode == life->model.names[change.name].inode;
-    if (status == DFS_OK) {
-        if (source != 0)
-            copy_pieces(life, program, source, handle, change.content);
-        else
-            write_one(program, handle, write, false);
-        status = sim_program_close_file(calls, handle);
-    }
+                               descriptor_of(life, other)->inode == life->model.names[change->name].inode;
+    if (status != DFS_OK)
+        return status;
+    const bool is_whole = source != 0 ? copy_pieces(life, program, source, handle, change->content)
+                                      : write_whole(life, program, handle, write);
+
+    if (!is_whole) /* a private file must not appear without the refused bytes */
+        life->permitted = SIM_STATUS_BIT(DFS_QUOTA_EXCEEDED);
+    return sim_program_close_file(calls, handle);
+}
+
+/* As cp does. On a posix mount, a quota would leave an empty file, which the model cannot hold. */
+static void store(struct sim_lifecycle *life, struct life_program *program, struct sim_inodes_change change,
+                  struct life_write write, uint64_t source)
+{
+    const struct dfs_files_name at = walk(life, program, change.name);
+    const uint64_t node = look_up(life, program, at, change.name);
+
     if (node != 0) { /* unlike an upload, this changes the inode whatever other names it has */
         change.verb = SIM_INODES_REPLACE;
         change.descriptor = place_of(life, program);
@@ -275,7 +306,8 @@ static void store(struct sim_lifecycle *life, struct life_program *program, stru
                         (struct sim_descriptor){.is_guest = change.is_guest});
     }
     life_predict(life, &change);
-    (void)life_outcome(life, status);
+    if (!program->is_posix || (life->permitted & SIM_STATUS_BIT(DFS_QUOTA_EXCEEDED)) == 0)
+        (void)life_outcome(life, write_and_close(life, program, &change, at, node, write, source));
     if (node != 0)
         descriptor_of(life, program)->inode = 0;
 }
@@ -409,7 +441,7 @@ void life_store_unnamed(struct sim_lifecycle *life)
     const uint64_t node = calls->result.attributes.node;
     const uint64_t handle = calls->result.handle;
 
-    write_one(program, handle, write, false);
+    (void)sim_program_expect(calls, "write", write_one(program, handle, write, false));
     if (life_draw(life, 3) == 0) {
         (void)sim_program_expect(calls, "fsync", SIM_CALL(calls, SYNC, handle, .handle = handle));
         life_survey(life);
@@ -514,24 +546,6 @@ static bool may_write(struct sim_lifecycle *life, struct life_program *program)
                                         : !program->is_mount || !open->was_replaced;
 }
 
-/* A mount commits appends by time, so only a single one has a predictable version. */
-static void write_file(struct sim_lifecycle *life, struct life_program *program)
-{
-    const uint32_t size = program->opened.content->size;
-    const bool appends = program->use == LIFE_APPENDS;
-
-    for (uint32_t left = appends ? 1 : 1 + life_draw(life, LIFE_WRITES_MAX); left > 0; left--) {
-        const uint64_t most = appends ? WRITE_BYTES_MAX : dfs_min(size / 2, WRITE_BYTES_MAX);
-        const uint32_t bytes =
-            (uint32_t)dfs_max(1 + life_draw(life, most), appends ? 2 * WRITE_BYTES_MIN : WRITE_BYTES_MIN);
-        const struct life_write write = {appends ? size : life_draw(life, size - bytes), bytes,
-                                         life_draw(life, UINT32_MAX)};
-
-        program->writes[program->writes_count++] = write;
-        write_one(program, program->handle, write, appends);
-    }
-}
-
 /* By path, libdfs stores the whole file that it has overwritten. Appends continue the file that is there, or begin a
  * new one. */
 static struct sim_inodes_change commit_of(struct sim_lifecycle *life, struct life_program *program)
@@ -559,6 +573,34 @@ static struct sim_inodes_change commit_of(struct sim_lifecycle *life, struct lif
     }
     change.content = life_content(life, base, program->writes, program->writes_count, appends);
     return change;
+}
+
+/* A mount commits appends by time, so only a single one has a predictable version. */
+static void write_file(struct sim_lifecycle *life, struct life_program *program)
+{
+    const uint32_t size = program->opened.content->size;
+    const bool appends = program->use == LIFE_APPENDS;
+
+    for (uint32_t left = appends ? 1 : 1 + life_draw(life, LIFE_WRITES_MAX); left > 0; left--) {
+        const uint64_t most = appends ? WRITE_BYTES_MAX : dfs_min(size / 2, WRITE_BYTES_MAX);
+        const uint32_t bytes =
+            (uint32_t)dfs_max(1 + life_draw(life, most), appends ? 2 * WRITE_BYTES_MIN : WRITE_BYTES_MIN);
+        const struct life_write write = {appends ? size : life_draw(life, size - bytes), bytes,
+                                         life_draw(life, UINT32_MAX)};
+
+        program->writes[program->writes_count++] = write;
+        const enum dfs_status status = write_one(program, program->handle, write, appends);
+
+        if (status == DFS_QUOTA_EXCEEDED && appends) {
+            const struct sim_inodes_change change = commit_of(life, program);
+
+            life_predict(life, &change);
+        }
+        if (appends && is_refused_early(life, program, status))
+            program->writes_count--;
+        else
+            (void)sim_program_expect(&program->calls, "write", status);
+    }
 }
 
 static void close_file(struct sim_lifecycle *life, struct life_program *program, enum dfs_status expected)
@@ -619,6 +661,8 @@ void life_use_file(struct sim_lifecycle *life)
     } else if (choice > 0 && may_write(life, program)) {
         life_subject(life, "%s writes to the file that it opened as %s", name_of(program), life->paths[program->name]);
         write_file(life, program);
+        if (program->writes_count == 0)
+            return;
         /* Only libdfs promises that nothing is committed before the sync. The guest might lose its access. */
         if (program->is_mount || program->is_guest || choice > 2 || program->name == LIFE_NESTED)
             commit(life, program);
