@@ -381,20 +381,26 @@ void sim_store_each(const struct sim_disk *disk, bool (*each)(void *arg, const c
     }
 }
 
+static bool add_block_file(void *arg, const char *name, const struct sim_file *file)
+{
+    struct dfs_block_id block;
+
+    if (dfs_block_name_parse(name, &block))
+        *(uint64_t *)arg += sim_file_bytes(file, SIM_NOW);
+    return true;
+}
+
 uint64_t sim_store_used_bytes(const struct sim_disk *disk)
 {
     const struct view *view = view_of(disk, SIM_NOW);
-    const struct sim_file *reserve = sim_disk_find(disk, SIM_NOW, DATA_RESERVE_NAME);
-    uint64_t bytes = sim_disk_usage(disk).used_bytes;
-    uint64_t file_bytes = reserve != NULL ? sim_disk_charge(disk, sim_file_bytes(reserve, SIM_NOW)) : 0;
+    uint64_t bytes = 0;
 
-    if (view == NULL)
-        return bytes;
+    if (view == NULL) /* large simulations have no packs, and need no walk */
+        return sim_disk_usage(disk).used_bytes;
+    sim_disk_each(disk, SIM_NOW, add_block_file, &bytes);
     for (size_t i = 0; i < view->count; i++)
         bytes += data_record_bytes(view->live[i]->entry.length_bytes);
-    for (const struct container *at = view->containers; at != NULL; at = at->next)
-        file_bytes += sim_disk_charge(disk, sim_file_bytes(at->file, SIM_NOW));
-    return bytes > file_bytes ? bytes - file_bytes : 0;
+    return bytes;
 }
 
 bool sim_store_flip(struct sim_disk *disk, const char *name, uint64_t offset, unsigned bit)

@@ -17,7 +17,7 @@ void sim_store_each(const struct sim_disk *disk, bool (*each)(void *arg, const c
                     void *arg);
 bool sim_store_flip(struct sim_disk *disk, const char *name, uint64_t offset, unsigned bit);
 
-/* The disk's used bytes, without the unused parts of logs and packs, and without their reserve. */
+/* The bytes that its blocks use. Logs and the reserve of packs are allocated in advance, and do not count. */
 uint64_t sim_store_used_bytes(const struct sim_disk *disk);
 
 /* The packed blocks in SIM_NOW. */
