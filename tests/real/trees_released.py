@@ -170,7 +170,8 @@ def check_commands(old: Cluster) -> None:
     expect_copy(old.file("plain"), source)
     old.good("cp", "-r", "data", "copy")
     same(counts(ends(old, 0, "put", "-r", "--archive", "--update", source, "data")[-1]), (0, 0, 0, 0), "--update")
-    for repair in (("snapshot", "restore", "data", "s"), ("put", "-r", "--archive", "--delete", source, "data")):
+    for repair in (("snapshot", "restore", "data", "s"),
+                   ("put", "-r", "--archive", "--delete", "--force", source, "data")):
         old.good("rm", "-r", "--yes", "data/team")
         store(old, "data", {"z": b"edited", "extra": b"1"})
         found = changes(ends(old, 1, "put", "-r", "--delete", "--verify", source, "data"))
