@@ -307,8 +307,10 @@ static void on_message(struct dfs_meta *meta, struct meta_peer *peer, const stru
         meta_peer_close(meta, peer, DFS_BAD_REQUEST, "unexpected");
         return;
     }
-    if (!meta_hello_agrees(meta, peer, in))
+    if (!meta_hello_agrees(meta, peer, in)) {
+        meta->counters.joins_refused += in->number == DFS_MSG_JOIN;
         return;
+    }
     if (!meta_is_serving(meta) && !meta_lead_is_alone(meta->lead) && peer->kind != META_PEER_AUTH) {
         point_to_leader(meta, peer, in);
         return;
@@ -318,7 +320,7 @@ static void on_message(struct dfs_meta *meta, struct meta_peer *peer, const stru
         return;
     }
     if (peer->phase == META_PEER_STRANGER && !is_hello) {
-        meta->counters.tokens_refused++;
+        meta->counters.tokens_refused += peer->version == 0; /* otherwise its HELLO was judged, or could not be */
         meta_reply_status(meta, peer, in->request, DFS_TOKEN_MISSING, NULL);
         return;
     }

@@ -156,7 +156,7 @@ struct meta_receipts_verdict meta_receipts_judge(const struct dfs_meta *meta, co
             verdict.durable = (uint8_t)tally.durable;
         if (satisfies_ack(meta, upload, i, &tally))
             continue;
-        if (is_left_to_repair && tally.counted > 0) {
+        if (is_left_to_repair && tally.counted > 0 && (!awaits_reports || upload->ack == DFS_ACK_AVAILABLE)) {
             verdict.needs_repair = true;
         } else if ((tally.listed > 0 && tally.counted + tally.listed >= needed) || awaits_reports) {
             verdict.must_wait = true;
