@@ -145,8 +145,11 @@ void crig_send(struct clients_rig *r, dfs_conn conn, uint32_t number, const void
 
 struct fake_message crig_answer(struct clients_rig *r, dfs_conn conn)
 {
-    const struct fake_message in = fake_sent(&r->n.f, conn);
+    struct fake_message in = fake_sent(&r->n.f, conn);
     struct dfs_text words = {.at = "", .count = 0};
+
+    while (in.number == DFS_MSG_CLUSTER_MAP) /* it answers no request */
+        in = fake_sent(&r->n.f, conn);
 
     r->status = DFS_OK;
     switch (in.number) {

@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "core/base/mem.h"
+#include "core/meta/persist/position.h"
 #include "core/meta/server/parked.h"
 #include "core/wire/version.h"
 
@@ -87,6 +88,7 @@ void nrig_init(struct nodes_rig *r)
         .fresh_store = true,
         .bounds = DFS_META_BOUNDS,
     };
+    r->config.bounds.coded_bytes = r->config.block_min_bytes; /* so that small files have several blocks */
     memset(r->config.root.bytes, 7, sizeof r->config.root.bytes);
     for (unsigned n = 0; n < NRIG_NODES; n++) {
         struct nrig_node *node = &r->nodes[n];
@@ -481,6 +483,11 @@ static void on_verify(struct nodes_rig *r, unsigned n, const struct dfs_m_verify
     nrig_send(r, n, DFS_MSG_VERIFY_DONE, &done);
 }
 
+static void on_probe(struct nodes_rig *r, unsigned n, const struct dfs_m_probe *probe)
+{
+    nrig_send(r, n, DFS_MSG_PROBED, &(struct dfs_m_probed){.node = probe->node, .serial = probe->serial});
+}
+
 static void on_remove(struct nodes_rig *r, unsigned n, const struct dfs_m_remove_block *remove)
 {
     struct nrig_node *node = &r->nodes[n];
@@ -543,6 +550,8 @@ static bool pump_one(struct nodes_rig *r, unsigned n)
         on_verify(r, n, &in.body->verify);
     else if (in.number == DFS_MSG_REMOVE_BLOCK)
         on_remove(r, n, &in.body->remove_block);
+    else if (in.number == DFS_MSG_PROBE)
+        on_probe(r, n, &in.body->probe);
     else if (in.number == DFS_MSG_KEYS_UPDATE)
         on_keys(r, n, in.request);
     else if (in.number == DFS_MSG_STATUS)
@@ -660,6 +669,7 @@ uint32_t nrig_commit(struct nodes_rig *r, uint32_t blocks, uint8_t wanted, const
     meta_append_group(r->meta);
     meta_append(r->meta, META_RECORD_BLOCKS, &first);
     meta_append(r->meta, META_RECORD_FILE, &record);
+    meta_position_changed(r->meta);
     for (uint32_t i = 0; i < blocks; i++) {
         for (uint32_t k = 0; k < nodes_count; k++) {
             struct nrig_node *node = &r->nodes[nodes[k]];

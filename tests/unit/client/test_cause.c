@@ -35,10 +35,8 @@ static uint8_t outage;
 
 static bool refuse_hello(struct client_rig *r, dfs_conn conn, struct rig_node *node, const struct fake_message *m)
 {
-    const struct dfs_m_status answer = {.is_extended = outage != DFS_OUTAGE_UNTOLD,
-                                        .status = DFS_UNAVAILABLE,
-                                        .words = dfs_text_of(refusal),
-                                        .outage = outage};
+    const struct dfs_m_status answer = {
+        .is_extended = true, .status = DFS_UNAVAILABLE, .words = dfs_text_of(refusal), .outage = outage};
 
     (void)node;
     if (m->number == DFS_MSG_HELLO)
@@ -46,11 +44,11 @@ static bool refuse_hello(struct client_rig *r, dfs_conn conn, struct rig_node *n
     return m->number == DFS_MSG_HELLO;
 }
 
-static void all_refuse(struct client_rig *r, uint32_t others, const char *words)
+static void all_refuse(struct client_rig *r, uint32_t others, uint8_t code, const char *words)
 {
     boot(r, others);
     refusal = words;
-    outage = DFS_OUTAGE_UNTOLD;
+    outage = code;
     r->on_message = refuse_hello;
 }
 
@@ -88,7 +86,7 @@ static void etcd_has_no_majority(void **state)
 {
     struct client_rig *r = *state;
 
-    all_refuse(r, DFS_METADATA_MAX - 1, NO_ETCD);
+    all_refuse(r, DFS_METADATA_MAX - 1, DFS_OUTAGE_NO_JOURNAL, NO_ETCD);
     ask_in_vain(r, DFS_UNAVAILABLE, NO_ETCD, "start the etcd members");
     assert_null(strstr(r->results[1].words, "start dfs-meta"));
 }
@@ -97,7 +95,7 @@ static void etcd_explains_more_than_a_server_that_is_down(void **state)
 {
     struct client_rig *r = *state;
 
-    all_refuse(r, 1, NO_ETCD);
+    all_refuse(r, 1, DFS_OUTAGE_NO_JOURNAL, NO_ETCD);
     r->second_mode = RIG_REFUSES;
     ask_in_vain(r, DFS_UNREACHABLE, "(" NO_ETCD "), 10.0.0.3:7002 (cannot connect", "start the etcd members");
 }
@@ -106,7 +104,8 @@ static void the_remedy_of_a_server_is_shown_whole(void **state)
 {
     struct client_rig *r = *state;
 
-    all_refuse(r, DFS_METADATA_MAX - 1, ETCD_FULL "; compact it, then defragment it, and then disarm its alarm");
+    all_refuse(r, DFS_METADATA_MAX - 1, DFS_OUTAGE_WITH_REMEDY,
+               ETCD_FULL "; compact it, then defragment it, and then disarm its alarm");
     ask_in_vain(r, DFS_UNAVAILABLE, "(" ETCD_FULL ")", "); compact it, then defragment it, and then disarm its alarm");
 }
 
@@ -114,7 +113,7 @@ static void the_profile_names_only_a_standby(void **state)
 {
     struct client_rig *r = *state;
 
-    all_refuse(r, 0, "this metadata server is a standby; the leader is at 10.0.0.9:7002");
+    all_refuse(r, 0, DFS_OUTAGE_OTHER_LEADER, "this metadata server is a standby; the leader is at 10.0.0.9:7002");
     ask_in_vain(r, DFS_UNAVAILABLE, "10.0.0.9:7002", "list all metadata servers");
 }
 
@@ -122,7 +121,8 @@ static void the_address_of_the_leader_is_not_cut(void **state)
 {
     struct client_rig *r = *state;
 
-    all_refuse(r, 3, "this metadata server is a standby; the leader is at 10.100.100.109:7002");
+    all_refuse(r, 3, DFS_OUTAGE_OTHER_LEADER,
+               "this metadata server is a standby; the leader is at 10.100.100.109:7002");
     ask_in_vain(r, DFS_UNAVAILABLE, "(this metadata server is a standby)", "list all metadata servers");
 }
 
@@ -130,35 +130,13 @@ static void metadata_has_started_without_auth(void **state)
 {
     struct client_rig *r = *state;
 
-    all_refuse(r, 0, "still waiting for the auth server's public keys");
+    all_refuse(r, 0, DFS_OUTAGE_NO_KEYS, "still waiting for the auth server's public keys");
     ask_in_vain(r, DFS_UNAVAILABLE, "public keys", "start dfs-auth");
-}
-
-static void check_remedy(struct client_rig *r, const char *reason, const char *remedy)
-{
-    all_refuse(r, 0, reason);
-    ask_in_vain(r, DFS_UNAVAILABLE, reason, remedy);
-}
-
-static void a_released_server_lacks_etcd(void **state)
-{
-    check_remedy(*state, "the journal that the metadata servers share does not answer", "start the etcd members");
-}
-
-static void a_released_server_is_a_standby(void **state)
-{
-    check_remedy(*state, "this metadata server is a standby; the one at 10.0.0.9:7002 leads", "list all metadata");
-}
-
-static void a_released_server_lacks_auth(void **state)
-{
-    check_remedy(*state, "the public keys of auth are not here yet", "start dfs-auth");
 }
 
 static void check_outage(struct client_rig *r, uint8_t code, const char *reason, const char *remedy)
 {
-    all_refuse(r, 0, reason);
-    outage = code;
+    all_refuse(r, 0, code, reason);
     ask_in_vain(r, DFS_UNAVAILABLE, reason, remedy);
 }
 
@@ -186,6 +164,7 @@ static void auth_is_frozen(void **state)
 
     boot(r, 0);
     log_in_first(r);
+    r->meta_mode = RIG_MUTE;
     ask_in_vain(r, DFS_TIMEOUT, ": timed out waiting for a response", "start dfs-auth there");
 }
 
@@ -236,9 +215,6 @@ int main(void)
         STORY(the_profile_names_only_a_standby),
         STORY(the_address_of_the_leader_is_not_cut),
         STORY(metadata_has_started_without_auth),
-        STORY(a_released_server_lacks_etcd),
-        STORY(a_released_server_is_a_standby),
-        STORY(a_released_server_lacks_auth),
         STORY(the_outage_decides_and_not_the_words),
         STORY(an_unknown_outage_gets_general_advice),
         STORY(auth_is_frozen),

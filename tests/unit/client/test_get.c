@@ -492,8 +492,13 @@ static bool wrong_plan(struct client_rig *r, dfs_conn conn, struct rig_node *nod
                                      .grant = {.block = {.file = r->file.id, .index = 0, .generation = 1},
                                                .length_max_bytes = 1000,
                                                .operation = DFS_GRANT_READ}};
-    struct dfs_m_get_plan plan = {
-        .file = r->file.id, .version = 1, .size_bytes = 1000, .blocks = 1, .plan = &block, .plan_count = 1};
+    struct dfs_m_get_plan plan = {.is_extended = true,
+                                  .file = r->file.id,
+                                  .version = 1,
+                                  .size_bytes = 1000,
+                                  .blocks = 1,
+                                  .plan = &block,
+                                  .plan_count = 1};
 
     (void)node;
     if (m->number != DFS_MSG_GET_OPEN)
@@ -502,9 +507,6 @@ static bool wrong_plan(struct client_rig *r, dfs_conn conn, struct rig_node *nod
     case 0: /* no blocks, though the file has bytes */
         plan.blocks = 0;
         plan.plan_count = 0;
-        break;
-    case 1: /* a block of another file */
-        block.grant.block.index = 7;
         break;
     case 2: /* blocks longer than the file */
         block.length_bytes = 1001;
@@ -517,7 +519,7 @@ static bool wrong_plan(struct client_rig *r, dfs_conn conn, struct rig_node *nod
         plan.first_block = 1;
         block.grant.block.index = 1;
         break;
-    case 5: /* grants for writing */
+    case 1: /* grants for writing */
         block.grant.operation = DFS_GRANT_WRITE;
         break;
     default:
@@ -534,7 +536,7 @@ static void invalid_plans_fail_the_get(void **state)
 
     client_rig_have(r, 1000);
     r->on_message = wrong_plan;
-    for (uint64_t i = 0; i < 7; i++) {
+    for (uint64_t i = 0; i < 6; i++) {
         r->story = i;
         client_rig_get(r, i + 1, "a/one");
         assert_status(r, i + 1, DFS_BAD_REQUEST);

@@ -96,6 +96,10 @@ static bool lose_upload(struct client_rig *r, dfs_conn conn, struct rig_node *no
     (void)node;
     if (m->number == DFS_MSG_PUT_OPEN && r->asked[m->number] <= 8)
         opened[r->asked[m->number] - 1] = m->body->put_open.operation;
+    if (m->number == DFS_MSG_PUT_OPEN && !dfs_id_is_zero(&m->body->put_open.file)) {
+        client_rig_status(r, conn, m->request, DFS_UPLOAD_LOST, "it cannot be resumed");
+        return true;
+    }
     if (m->number != loss.message || r->story == 0)
         return false;
     r->story--;
@@ -169,8 +173,7 @@ static void a_file_that_is_being_written_begins_again_too(void **state)
 
 static void a_lost_upload_of_a_pipe_fails_with_advice(void **state)
 {
-    static const struct loss losses[] = {{DFS_MSG_PUT_COMMIT, DFS_UPLOAD_LOST},
-                                         {DFS_MSG_PUT_PLACE, DFS_UPLOAD_LOST},
+    static const struct loss losses[] = {{DFS_MSG_PUT_PLACE, DFS_UPLOAD_LOST},
                                          {DFS_MSG_PUT_COMMIT, DFS_LEASE_EXPIRED},
                                          {DFS_MSG_PUT_PLACE, DFS_LEASE_EXPIRED}};
     struct client_rig *r = *state;

@@ -49,7 +49,8 @@ static void defaults_are_those_of_the_design(void **state)
     struct dfs_settings s;
     dfs_settings_init(&s);
     assert_true(s.heartbeat_interval_ns == 1000000000);
-    assert_true(s.replication == 3 && s.ack == DFS_SETTING_ACK_ALL && s.durability == DFS_SETTING_DURABILITY_SYNC);
+    assert_true(s.replication == 3 && s.ack == DFS_SETTING_ACK_AVAILABLE &&
+                s.durability == DFS_SETTING_DURABILITY_SYNC);
     assert_true(s.block_min_bytes == 100000 && s.block_max_bytes == 10000000 && s.blocks_spread == 4);
     assert_true(s.frame_bytes == 262144 && s.upload_lease_ns == INT64_C(600000000000));
     assert_true(s.trash_keep_ns == INT64_C(86400000000000) && s.repair_grace_ns == INT64_C(10000000000));

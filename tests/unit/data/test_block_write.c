@@ -496,7 +496,8 @@ static void test_name_that_was_not_synced_is_removed_when_possible(void **state)
     const struct dfs_block_id block = rig_block(1);
     struct dfs_w_removal order = {.block = {.file = block.file, .index = block.index, .generation = block.generation},
                                   .reason = DFS_REMOVE_ORPHAN};
-    const struct dfs_m_remove_block remove = {.blocks = &order, .blocks_count = 1};
+    const struct dfs_m_remove_block remove = {
+        .is_extended = true, .heartbeat = UINT64_MAX, .blocks = &order, .blocks_count = 1};
     uint8_t bytes[100000];
     char name[DFS_FILE_NAME_BYTES_MAX];
 

@@ -42,6 +42,16 @@ static enum dfs_status read_one(struct data_rig *r, unsigned number)
     return (enum dfs_status)end.status;
 }
 
+/* The next message to metadata, apart from reports of the server's condition. */
+static struct fake_message next_report(struct data_rig *r)
+{
+    struct fake_message m = fake_sent(&r->f, r->control);
+
+    while (m.number == DFS_MSG_CONDITION || m.number == DFS_MSG_REHEARSED)
+        m = fake_sent(&r->f, r->control);
+    return m;
+}
+
 /* Returns the next change that metadata gets. */
 static struct dfs_w_change expect_change(struct data_rig *r, enum dfs_change kind, unsigned number)
 {
@@ -50,7 +60,10 @@ static struct dfs_w_change expect_change(struct data_rig *r, enum dfs_change kin
     static uint32_t at;
 
     if (at == events.changes_count) {
-        events = fake_expect(&r->f, r->control, DFS_MSG_BLOCK_EVENTS).body->block_events;
+        const struct fake_message m = next_report(r);
+
+        assert_int_equal(m.number, DFS_MSG_BLOCK_EVENTS);
+        events = m.body->block_events;
         assert_in_range(events.changes_count, 1, 16);
         memcpy(changes, events.changes, events.changes_count * sizeof changes[0]);
         at = 0;
@@ -63,7 +76,7 @@ static struct dfs_w_change expect_change(struct data_rig *r, enum dfs_change kin
 
 static void expect_silence(struct data_rig *r)
 {
-    assert_int_equal(fake_sent(&r->f, r->control).number, 0);
+    assert_int_equal(next_report(r).number, 0);
     assert_int_equal(fake_traces(&r->f, DFS_TRACE_BLOCK_BAD), 0);
 }
 

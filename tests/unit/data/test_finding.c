@@ -192,7 +192,8 @@ static void test_orders_end_with_their_connection(void **state)
 {
     enum { BLOCKS = 20, WITH_THE_DISK = 16 };
     struct dfs_w_removal removals[BLOCKS];
-    const struct dfs_m_remove_block order = {.blocks = removals, .blocks_count = BLOCKS};
+    const struct dfs_m_remove_block order = {
+        .is_extended = true, .heartbeat = UINT64_MAX, .blocks = removals, .blocks_count = BLOCKS};
     struct data_rig r;
 
     (void)state;

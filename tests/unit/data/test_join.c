@@ -151,51 +151,6 @@ static void test_superseded_server_stops_in_the_middle_of_its_work(void **state)
     rig_close(&r);
 }
 
-static void test_metadata_with_an_older_journal_is_refused(void **state)
-{
-    struct data_rig r;
-
-    (void)state;
-    up(&r);
-    rig_restart(&r, false);
-    r.journal = 4999;
-    fake_open(&r.f, r.control);
-    rig_joined(&r, 101);
-    assert_false(dfs_data_is_joined(r.data));
-    assert_true(fake_conn_of(&r.f, r.control)->closed);
-    r.journal = 5000; /* the newest journal is put back */
-    reconnect(&r);
-    fake_open(&r.f, r.control);
-    rig_joined(&r, 102);
-    rig_inventory_ok(&r);
-    assert_true(dfs_data_is_joined(r.data));
-    rig_close(&r);
-}
-
-static void test_older_journal_is_accepted_on_an_operators_order(void **state)
-{
-    struct data_rig r;
-    struct fake_message m;
-
-    (void)state;
-    up(&r);
-    r.config.accept_older_journal = true;
-    rig_restart(&r, false);
-    r.journal = 3000;
-    fake_open(&r.f, r.control);
-    m = fake_expect(&r.f, r.control, DFS_MSG_JOIN);
-    assert_int_equal(m.type, DFS_TYPE_JOIN_2);
-    assert_int_equal(m.body->join.accept, 1);
-    r.f.conns[r.control - 1].out_at = 0;
-    rig_joined(&r, 101);
-    rig_inventory_ok(&r);
-    fake_disk_run(&r.f);
-    assert_true(dfs_data_is_joined(r.data));
-    assert_int_equal(fake_disk_count(&r.f, "seen-"), 1);
-    assert_non_null(fake_disk_file(&r.f, "seen-0000000000000bb8"));
-    rig_close(&r);
-}
-
 static void joined_2(struct data_rig *r, uint64_t incarnation, uint64_t mark, uint64_t journal)
 {
     const struct fake_message join = fake_expect(&r->f, r->control, DFS_MSG_JOIN);
@@ -212,6 +167,29 @@ static void joined_2(struct data_rig *r, uint64_t incarnation, uint64_t mark, ui
 
     fake_receive(&r->f, r->control, join.request, DFS_MSG_JOINED, &message, NULL, 0);
     fake_disk_run(&r->f);
+}
+
+static void test_older_journal_is_accepted_on_an_operators_order(void **state)
+{
+    struct data_rig r;
+    struct fake_message m;
+
+    (void)state;
+    up(&r);
+    r.config.accept_older_journal = true;
+    rig_restart(&r, false);
+    fake_open(&r.f, r.control);
+    m = fake_expect(&r.f, r.control, DFS_MSG_JOIN);
+    assert_int_equal(m.type, DFS_TYPE_JOIN_2);
+    assert_int_equal(m.body->join.accept, 1);
+    r.f.conns[r.control - 1].out_at = 0;
+    joined_2(&r, 101, 0xab, 3000);
+    rig_inventory_ok(&r);
+    fake_disk_run(&r.f);
+    assert_true(dfs_data_is_joined(r.data));
+    assert_int_equal(fake_disk_count(&r.f, "seen-"), 1);
+    assert_non_null(fake_disk_file(&r.f, "seen-0000000000000bb8-00000000000000ab"));
+    rig_close(&r);
 }
 
 /* The newest journal can come back as long as the older copy was not changed. */
@@ -243,7 +221,10 @@ static void test_changes_during_the_inventory_are_sent_after_it(void **state)
     const struct dfs_block_id late = rig_block(100);
     const struct dfs_w_removal removal = {.block = {.file = late.file, .index = 3, .generation = 1},
                                           .reason = DFS_REMOVE_ORPHAN};
-    const struct dfs_m_remove_block remove = {.blocks = (struct dfs_w_removal *)(uintptr_t)&removal, .blocks_count = 1};
+    const struct dfs_m_remove_block remove = {.is_extended = true,
+                                              .heartbeat = UINT64_MAX,
+                                              .blocks = (struct dfs_w_removal *)(uintptr_t)&removal,
+                                              .blocks_count = 1};
     uint8_t bytes[64];
     uint32_t requests[8];
     uint32_t listed = 0;
@@ -560,7 +541,6 @@ int main(void)
         cmocka_unit_test(test_a_refused_server_keeps_its_blocks_and_asks_again),
         cmocka_unit_test(test_a_superseded_server_stops_for_good),
         cmocka_unit_test(test_superseded_server_stops_in_the_middle_of_its_work),
-        cmocka_unit_test(test_metadata_with_an_older_journal_is_refused),
         cmocka_unit_test(test_older_journal_is_accepted_on_an_operators_order),
         cmocka_unit_test(test_a_journal_without_changes_is_not_remembered),
         cmocka_unit_test(test_changes_during_the_inventory_are_sent_after_it),

@@ -121,7 +121,8 @@ static void on_order_to_verify(void)
 static void on_order_to_remove(void)
 {
     struct dfs_w_removal removal = {.block = {.file = r.nodes[1], .generation = 1}, .reason = DFS_REMOVE_ORPHAN};
-    const struct dfs_m_remove_block remove = {.blocks = &removal, .blocks_count = 1};
+    const struct dfs_m_remove_block remove = {
+        .is_extended = true, .heartbeat = UINT64_MAX, .blocks = &removal, .blocks_count = 1};
 
     metadata_says(DFS_MSG_REMOVE_BLOCK, &remove);
 }

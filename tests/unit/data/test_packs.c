@@ -64,7 +64,9 @@ static void order_removal(unsigned number)
     struct dfs_w_removal removal = {.block = data_w_block(&block), .reason = DFS_REMOVE_DELETED};
 
     fake_receive(&r.f, r.control, 600, DFS_MSG_REMOVE_BLOCK,
-                 &(struct dfs_m_remove_block){.blocks = &removal, .blocks_count = 1}, NULL, 0);
+                 &(struct dfs_m_remove_block){
+                     .is_extended = true, .heartbeat = UINT64_MAX, .blocks = &removal, .blocks_count = 1},
+                 NULL, 0);
     fake_disk_run(&r.f);
 }
 

@@ -129,7 +129,8 @@ static void some_order_comes(struct storm *s)
     const struct dfs_w_block named = {.file = block.file, .index = number, .generation = 1};
     const uint32_t crc = dfs_crc32c(0, s->bytes[number], s->counts[number]);
     struct dfs_w_removal removal = {.block = named, .reason = DFS_REMOVE_ORPHAN};
-    const struct dfs_m_remove_block remove = {.blocks = &removal, .blocks_count = 1};
+    const struct dfs_m_remove_block remove = {
+        .is_extended = true, .heartbeat = UINT64_MAX, .blocks = &removal, .blocks_count = 1};
     const struct dfs_m_verify verify = {.block = named, .length_bytes = (uint32_t)s->counts[number], .crc32c = crc};
     struct dfs_m_copy copy = {.target_addr = s->r.addrs[2]};
 

@@ -41,7 +41,8 @@ static struct fake_file *file_of(struct data_rig *r, unsigned number)
 static void order_removal(struct data_rig *r, const unsigned *numbers, uint32_t count)
 {
     struct dfs_w_removal removals[16];
-    const struct dfs_m_remove_block message = {.blocks = removals, .blocks_count = count};
+    const struct dfs_m_remove_block message = {
+        .is_extended = true, .heartbeat = UINT64_MAX, .blocks = removals, .blocks_count = count};
 
     for (uint32_t i = 0; i < count; i++) {
         const struct dfs_block_id block = rig_block(numbers[i]);
@@ -119,7 +120,8 @@ static void test_a_rewritten_replica_is_not_removed_as_corrupt(void **state)
     const struct dfs_block_id block = rig_block(0);
     struct dfs_w_removal removal = {.block = {.file = block.file, .index = block.index, .generation = 1},
                                     .reason = DFS_REMOVE_BAD};
-    const struct dfs_m_remove_block order = {.blocks = &removal, .blocks_count = 1};
+    const struct dfs_m_remove_block order = {
+        .is_extended = true, .heartbeat = UINT64_MAX, .blocks = &removal, .blocks_count = 1};
     const enum dfs_status refused[] = {DFS_REFUSED};
     struct data_rig r;
 

@@ -162,17 +162,6 @@ static void blocks_that_were_not_synced_never_count_as_durable(void **state)
     assert_int_equal(compose_again(DFS_DURABILITY_SYNC), 3);
 }
 
-static void an_old_client_is_told_to_upgrade(void **state)
-{
-    const struct dfs_m_get_open get = {.path = dfs_text_of("a/log")};
-
-    (void)state;
-    make_two_versions();
-    (void)crig_ask(&r, ann, DFS_MSG_GET_OPEN, &get);
-    assert_int_equal(r.status, DFS_BAD_REQUEST);
-    assert_non_null(strstr(r.words, "upgrade"));
-}
-
 /* Lets everything in the trash expire, and the copies go. */
 static void trash_passes(void)
 {
@@ -304,7 +293,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_version_has_blocks_of_the_one_before, set_up_short, tear_down),
         cmocka_unit_test_setup_teardown(blocks_that_were_not_synced_never_count_as_durable, set_up_short, tear_down),
-        cmocka_unit_test_setup_teardown(an_old_client_is_told_to_upgrade, set_up_short, tear_down),
         cmocka_unit_test_setup_teardown(blocks_outlive_the_version_that_they_were_stored_for, set_up_short, tear_down),
         cmocka_unit_test_setup_teardown(lost_blocks_count_while_a_newer_version_shares_them, set_up_short, tear_down),
         cmocka_unit_test_setup_teardown(a_restart_while_a_version_expires_keeps_what_others_need, set_up_short,

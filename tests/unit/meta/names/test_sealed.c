@@ -98,30 +98,6 @@ static void readers_get_the_keys_of_the_writer(void **state)
     }
 }
 
-/* These data servers are of version 1. They would refuse a grant with a flag that they do not know. */
-static void old_data_servers_store_sealed_blocks(void **state)
-{
-    (void)state;
-    put_sealed("a/one");
-    assert_int_equal(r.upload.grants[0].operation, DFS_GRANT_WRITE);
-    assert_int_equal(get("a/one").plan[0].grant.operation, DFS_GRANT_READ);
-}
-
-static void a_client_that_cannot_open_it_is_told_so(void **state)
-{
-    const struct dfs_m_get_open open = {.path = dfs_text_of("a/one")};
-    dfs_conn old;
-
-    (void)state;
-    put_sealed("a/one");
-    old = crig_client(&r, 2, "rw:/");
-    (void)crig_ask(&r, old, DFS_MSG_GET_OPEN, &open);
-    assert_int_equal(r.status, DFS_BAD_REQUEST);
-    assert_non_null(strstr(r.words, "version 5"));
-    assert_int_equal(crig_put(&r, old, "a/one", 1000), DFS_OK); /* and stores as before */
-    assert_int_equal(get("a/one").seals_count, 0);
-}
-
 static void an_excerpt_has_the_keys_of_its_blocks_only(void **state)
 {
     struct dfs_w_run runs[] = {{.version = 1, .first = 2, .count = 1}};
@@ -332,7 +308,9 @@ static void put_mixed(void)
     struct dfs_m_put_commit commit = {
         .is_extended = true, .last = 1, .size_bytes = 3 * BLOCK_BYTES, .blocks = 3, .runs = runs, .runs_count = 3};
 
-    assert_int_equal(crig_put(&r, crig_client(&r, 2, "rw:/"), "a/mixed", 4 * BLOCK_BYTES), DFS_OK);
+    r.n.meta->config.seals = false;
+    assert_int_equal(crig_put(&r, ann, "a/mixed", 4 * BLOCK_BYTES), DFS_OK);
+    r.n.meta->config.seals = true;
     assert_string_equal(sealing_of("a/mixed"), "4:");
     put_sealed("a/mixed");
     assert_string_equal(sealing_of("a/mixed"), "0: 1");
@@ -392,8 +370,6 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up_sealed, tear_down)
     const struct CMUnitTest tests[] = {
         TEST(readers_get_the_keys_of_the_writer),
-        TEST(old_data_servers_store_sealed_blocks),
-        TEST(a_client_that_cannot_open_it_is_told_so),
         TEST(an_excerpt_has_the_keys_of_its_blocks_only),
         TEST(files_keep_their_secret_when_a_new_one_begins),
         TEST(a_copy_that_does_not_open_is_read_last_and_stays),

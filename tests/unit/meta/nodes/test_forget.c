@@ -14,7 +14,15 @@ static struct dfs_m_without_page without(const uint16_t *nodes, uint32_t count)
     for (uint32_t i = 0; i < count; i++)
         members[i].node = r.nodes[nodes[i]].id;
     fake_receive(&r.f, conn, 5, DFS_MSG_WITHOUT, &request, NULL, 0);
-    page = fake_expect(&r.f, conn, DFS_MSG_WITHOUT_PAGE).body->without_page;
+    struct fake_message in = fake_sent(&r.f, conn);
+
+    if (in.number == DFS_MSG_STATUS) { /* the data servers must first probe each other */
+        nrig_live(&r, 2 * I);
+        fake_receive(&r.f, conn, 6, DFS_MSG_WITHOUT, &request, NULL, 0);
+        in = fake_sent(&r.f, conn);
+    }
+    assert_int_equal(in.number, DFS_MSG_WITHOUT_PAGE);
+    page = in.body->without_page;
     for (uint32_t i = 0; i < page.paths_count; i++)
         paths[i] = page.paths[i];
     page.paths = paths;

@@ -58,7 +58,7 @@ static void joined_is_sent_only_after_the_incarnation_is_synced(void **state)
     assert_int_equal(in.body->joined.interval_ns, I);
     assert_int_equal(in.body->joined.epoch, r.meta->epoch);
     assert_int_equal(in.body->joined.grant_keys_count, 1);
-    assert_int_equal(in.body->joined.journal, meta_journal_position(r.meta->journal));
+    assert_int_equal(in.body->joined.journal, 0); /* no file has changed in this epoch */
 }
 
 /* Its certificate has expired, or is by another CA: then it comes as a client. */

@@ -3,6 +3,7 @@
  * incarnation change nothing.
  */
 #include "tests/support/nodes_test.h"
+#include "core/wire/version.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -99,7 +100,7 @@ static void on_refused_join(void)
 {
     struct dfs_m_join join = join_of_a_new_process();
 
-    join.version++;
+    join.least = join.most = DFS_PROTOCOL_MOST + 1;
     join_as(&join);
 }
 
@@ -384,7 +385,7 @@ static void an_evicted_node_must_join_again(void **state)
     nrig_close(&r);
 }
 
-/* Node 0 knows POSITION, and has taken all that was sent to it. */
+/* Node 0 has taken all that was sent to it. */
 static void start_with_a_file(void)
 {
     nrig_init(&r);
