@@ -23,7 +23,7 @@ import first_store
 import harness
 from disk_rig import own_disk
 from first_store import expect_migrated, make_certificates
-from harness import COMMAND_S, Cluster, expect, program, run, tree, wait_until
+from harness import Cluster, expect, program, run, tree, wait_until
 from second_store import GOLDEN, expect_state, load_etcd, read, unpack
 
 COVERS = ["core/meta/journal/*", "core/meta/persist/*", "tests/golden/*store*", "tests/real/crash_at.c"]
@@ -60,6 +60,7 @@ def unstarted(store: str) -> Iterator[Cluster]:
 
 
 def expect_whole(cluster: Cluster, store: str, when: str) -> None:
+    cluster.good("local", "down", "--dir", cluster.dir)
     cluster.up("--config", harness.NEVER_EVICTS)
     expect_migrated(cluster, store)
     expected = read(cluster, "expected.json")
@@ -100,12 +101,12 @@ def crashes_at(cluster: Cluster, step: int) -> bool:
     return crashed
 
 
-def crash_repeatedly(store: str, stride: int) -> None:
-    """Each start resumes from the previous crash, and gets further."""
+def crash_repeatedly(store: str, steps: tuple[int, ...]) -> None:
+    """Each start resumes from the previous crash, and first rewrites what that has left unconfirmed."""
     with unstarted(store) as cluster:
-        last = next(step for step in itertools.count(1, stride) if not crashes_at(cluster, step))
-        expect(last > 2 * stride, f"{store} was migrated before step {last}")
-        expect_whole(cluster, store, f"after crashes up to step {last}")
+        crashes = [step for step in steps if crashes_at(cluster, step)]
+        expect(len(crashes) >= 2, f"{store} has crashed only at the steps {crashes}")
+        expect_whole(cluster, store, f"after crashes at the steps {crashes}")
 
 
 def crash_at_each_step(store: str) -> None:
@@ -121,12 +122,12 @@ def crash_at_each_step(store: str) -> None:
 
 def test_repeated_crashes() -> None:
     for store in ("journal", "sixth-store-local"):
-        crash_repeatedly(store, stride=1)
+        crash_repeatedly(store, (1, 3, 5, 6, 8, 11, 14, 17))
 
 
 def test_repeated_crashes_in_etcd() -> None:
     """Each start waits until the term of the crashed leader has expired, so it has fewer of them."""
-    crash_repeatedly("second-store-etcd", stride=5)
+    crash_repeatedly("second-store-etcd", (2, 5, 8))
 
 
 @harness.tier("soak")
@@ -163,7 +164,7 @@ def with_format(journal: bytes, number: int) -> bytes:
 
 def expect_refusal(cluster: Cluster, *texts: str) -> None:
     before = tree(cluster.path("meta"))
-    code = cluster.up_without_waiting("meta").wait(COMMAND_S)
+    code = cluster.up_without_waiting("meta").wait(harness.PATIENCE_S)
     log = cluster.log("meta")
     expect(code > 0 and all(text in log for text in texts), f"expected {texts}, got exit {code}: {log}")
     after = tree(cluster.path("meta"))
@@ -178,20 +179,27 @@ def test_newer_format() -> None:
 
 
 def test_unwritable_disk() -> None:
-    """It is first read-only, and then full."""
+    """On a read-only disk, the server exits. On a full one it waits for free space, and then migrates."""
     store = "second-store-local"
-    with unstarted(store) as cluster, own_disk(cluster, "meta", "ext4", 64) as disk:
+    with unstarted(store) as cluster, own_disk(cluster, "meta", "ext4", 300) as disk:
         expect(run("mount", "-o", "remount,ro", disk.path)[0] == 0, "the disk becomes read-only")
-        expect_refusal(cluster, "Read-only file system", disk.path)
+        expect_refusal(cluster, "Read-only file system", "cannot write the metadata journal")
         expect(run("mount", "-o", "remount,rw", disk.path)[0] == 0, "the disk becomes writable")
         filler = os.open(disk.path, os.O_TMPFILE | os.O_WRONLY)
         try:
             with contextlib.suppress(OSError):
-                for offset in itertools.count(0, 4096):
-                    os.posix_fallocate(filler, offset, 4096)
-            expect_refusal(cluster, "No space left", disk.path)
+                while True:
+                    os.posix_fallocate(filler, os.fstat(filler).st_size, 4096)
+            before = tree(disk.path)
+            pathlib.Path(cluster.path("meta.log")).unlink()
+            cluster.up_without_waiting("meta")
+            wait_until(lambda: "the metadata disk is full" in cluster.log("meta"), 10, "the log names the cause")
+            after = {name: content for name, content in tree(disk.path).items() if content or name in before}
+            expect(after == before, "the store on the full disk has changed")
         finally:
             os.close(filler)
+        cluster.up_without_waiting("auth")
+        expect_migrated(cluster, store)
         expect_whole(cluster, store, "with free space")
 
 
