@@ -12,8 +12,8 @@
  * Some messages below 100 have more fields in a second encoding with its own frame type (EXTENDED). Such a message
  * still has one number and one struct, with the fields of both encodings. Its member `is_extended` selects the encoding
  * when it is sent, and is set when it is decoded; fields that the encoding lacks are not sent, and decode as zero. The
- * choice has a meaning for STATUS, BLOCK_READ, BLOCK_DATA, COPY, VERIFY and VERIFY_DONE. All others are sent in the
- * second encoding.
+ * choice has a meaning for STATUS, PUT_PLAN, PUT_PLACED, BLOCK_READ, BLOCK_DATA, COPY, VERIFY and VERIFY_DONE. All
+ * others are sent in the second encoding.
  *
  * HELLO_2 and JOIN_2 offer a range of versions; WELCOME and JOINED_2 name the one that both sides use (version.h).
  *

@@ -185,7 +185,7 @@ struct files_dirty {
     bool is_behind;             /* the last commit conflicted */
     enum files_tail_merge tail_merge;
     struct client_timer tail_timer; /* the merge is given up if its bytes have not arrived when this fires */
-    uint32_t conflicts; /* of uploads of the whole file, since the last commit */
+    uint32_t conflicts;             /* of uploads of the whole file, since the last commit */
     enum files_reuse reuse;
     struct files_extents unsynced; /* what the base has in unsynced blocks below `unsynced_to` */
     uint64_t unsynced_to;

@@ -167,9 +167,9 @@
     ID(S, operation) TEXT(S, path, DFS_PATH_BYTES_MAX) LIST(S, properties, property, DFS_PROPERTIES_MAX) \
     DFS_BOOL(NUM, S, knows_versions) DFS_U64(NUM, S, object_version) DFS_BOOL(NUM, S, bypasses) DFS_U64(NUM, S, now_s)
 
-/* `xattrs` and `xattr` are encoded as core/wire/xattrs.h says; the latter holds exactly one attribute. 
- * may_pass: a directory above the scope is not refused, but shows only
- * its ACLs. clears_set_group: setting an access ACL also clears the set-group-ID bit. */
+/* `xattrs` and `xattr` are encoded as core/wire/xattrs.h says; the latter holds exactly one attribute.
+ * may_pass: a directory above the scope is not refused, but shows only its ACLs. clears_set_group: setting an access
+ * ACL also clears the set-group-ID bit. */
 #define DFS_FIELDS_M_XATTRS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     TEXT(S, path, DFS_PATH_BYTES_MAX) NUM(S, kind, uint8_t, 1, 0, DFS_KIND_LAST) \
     DFS_U64(NUM, S, session) DFS_U64(NUM, S, at) DFS_BOOL(NUM, S, may_pass) \
