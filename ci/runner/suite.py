@@ -56,6 +56,10 @@ VARIANTS = {"three-metadata": "--metadata 3", "two-metadata": "--metadata 2", "s
 # Besides the main pass, the gate runs each scenario in one variant, which it draws from these. The soak runs the rest.
 GATE_VARIANTS = ("three-metadata", "three-metadata", "two-metadata", "sealed", "private", "private")
 
+# These take seconds each, mostly for what no variant changes, so only the soak runs them in variants.
+LONG_SCENARIOS = ("quiet-rot|slow-answers|nearly-full-and-one-dies|two-sites-apart|one-port-for-all|"
+                  "journal-room-is-used-up|repair-of-ten-terabytes|drain-of-a-terabyte|rebalance-in-time")
+
 # The keys of a scenario, and the step of a script, that give a client a mount.
 HAS_MOUNTS = re.compile(r'"(mounts?|calls|edit|log)":|("|; )mount \w')
 
@@ -320,7 +324,9 @@ def allows(scenario: str, variant: str) -> bool:
     return variant == "two-metadata" and stated[1] in "3{" and not needs_three
 
 
-def gate_variant(scenario: str) -> str:
+def gate_variant(scenario: str) -> str | None:
+    if re.fullmatch(rf".*/({LONG_SCENARIOS})[.]json", scenario):
+        return None
     names = [name for name in GATE_VARIANTS if allows(scenario, name)]
     return names[part_of(scenario, len(names))]
 

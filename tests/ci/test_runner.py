@@ -147,7 +147,8 @@ class Tiers(unittest.TestCase):
             self.assertIn(pattern, words)
             self.assertEqual([word for word in words if word.startswith("--")], ["--seeds", "--coverage"])
         words = [word for name in suite.VARIANTS for word in self.gate[f"sim/scenarios/{name}"].command.split()]
-        self.assertEqual(sorted(word for word in words if word.endswith(".json")), suite.files(suite.SCENARIOS))
+        long = [f"sim/scenarios/{name}.json" for name in suite.LONG_SCENARIOS.split("|")]
+        self.assertEqual(sorted(word for word in words + long if word.endswith(".json")), suite.files(suite.SCENARIOS))
 
     def test_a_script_gets_three_metadata_servers_unless_it_states_their_number(self) -> None:
         words = self.gate["sim/scripts/three-metadata"].command.split()
