@@ -143,7 +143,7 @@ struct mount {
 /* Requests (requests.c, calls.c) ------------------------------------------------------------------------------------- */
 
 /* What libfuse calls for a request, on the loop. The context is the mount. */
-struct fuse_lowlevel_ops mount_requests(const struct mount *mount);
+struct fuse_lowlevel_ops mount_requests(void);
 
 /* Handles the request at `offset`. The machine may keep a reference to the buffer. */
 void mount_request_handle(struct mount *mount, struct dfs_buf *buf, size_t offset, size_t count);

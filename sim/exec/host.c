@@ -348,7 +348,7 @@ void exec_mount_open(struct exec_mount *mount)
 void exec_mount_connect(struct exec_mount *mount, int take_kernel)
 {
     static const struct fuse_custom_io io = {.writev = write_to_kernel, .read = read_from_kernel};
-    const struct fuse_lowlevel_ops handlers = mount_requests(&mount->mount);
+    const struct fuse_lowlevel_ops handlers = mount_requests();
     char option[32];
     char *argv[] = {"dfs-sim", option, NULL};
     struct fuse_args arguments = FUSE_ARGS_INIT(mount->mount.options->writes_behind ? 2 : 1, argv);

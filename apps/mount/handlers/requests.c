@@ -50,9 +50,8 @@ static void on_ioctl(fuse_req_t request, fuse_ino_t node, unsigned command, void
 }
 
 /* libfuse answers ENOSYS to the rest, and the kernel does not ask again. */
-struct fuse_lowlevel_ops mount_requests(const struct mount *mount)
+struct fuse_lowlevel_ops mount_requests(void)
 {
-    (void)mount;
     struct fuse_lowlevel_ops ops = {
         .init = on_init, .getlk = mount_on_getlk, .setlk = mount_on_setlk, .flock = mount_on_flock, .ioctl = on_ioctl};
 

@@ -39,7 +39,7 @@ static bool open_session(struct mount *mount, struct dfs_why *ret_why)
     char *list = session_options(mount->options);
     char *argv[] = {"mount.dfs", "-o", list, NULL};
     struct fuse_args arguments = FUSE_ARGS_INIT(3, argv);
-    const struct fuse_lowlevel_ops requests = mount_requests(mount);
+    const struct fuse_lowlevel_ops requests = mount_requests();
 
     mount->session = fuse_session_new(&arguments, &requests, sizeof requests, mount);
     fuse_opt_free_args(&arguments);
