@@ -66,6 +66,12 @@ def migrated(old: dict[str, Any]) -> dict[str, Any]:
     return {**old, "features": dict.fromkeys(old["features"], True), "settings": settings}
 
 
+def renumbered(tree: dict[str, Any]) -> dict[str, Any]:
+    """Mounts now show the inode numbers of directories from 2^31 on, where the releases began at 2^52."""
+    return {path: {**entry, "ino": entry["ino"] - (1 << 52) + (1 << 31)} if entry["ino"] >= 1 << 52 else entry
+            for path, entry in tree.items()}
+
+
 def mounted(cluster: Cluster) -> Mount:
     return Mount(cluster, "--path", "mounted")
 
@@ -74,7 +80,7 @@ def expect_whole(cluster: Cluster, expected: dict[str, Any], when: str) -> None:
     expect_state(cluster, expected["files"], when)
     wrong = list(differences(migrated(expected["administered"]), administered(cluster.good), when))
     with mounted(cluster) as mount:
-        old, new = expected["tree"], tree_of(mount.path)
+        old, new = renumbered(expected["tree"]), tree_of(mount.path)
     wrong += [f"{when} {path}: expected {old.get(path)}, found {new.get(path)}"
               for path in sorted({*old, *new}) if old.get(path) != new.get(path)]
     expect(not wrong, "\n".join(wrong))
@@ -112,7 +118,7 @@ def continue_work(cluster: Cluster) -> None:
 
 
 def check(store: str) -> None:
-    with opened(f"third-store-{store}") as cluster:
+    with opened(store) as cluster:
         expected = read(cluster, "expected.json")
         expect_whole(cluster, expected, "as opened:")
         expect(cluster.json("lost", "ls") == [], "every block belongs to a file")
@@ -161,11 +167,11 @@ def expected_after_restore(cluster: Cluster) -> dict[str, Any]:
 
 
 def test_local() -> None:
-    check("local")
+    check("third-store-local")
 
 
 def test_etcd_sealed() -> None:
-    check("etcd-sealed")
+    check("third-store-etcd-sealed")
 
 
 def test_cluster_backup() -> None:
