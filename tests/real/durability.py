@@ -72,7 +72,7 @@ def test_order_of_a_put():
         wait_for_logs(cluster)
         tracer = Trace(cluster, "d1")
         meta = Trace(cluster, "meta")
-        cluster.good("put", cluster.random_file("x", 300_000), "traced")
+        cluster.good("put", "--block-size", "100KB", cluster.random_file("x", 300_000), "traced")
         cluster.good("put", cluster.random_file("y", 3_000), "small")
         answered = time.time()
         calls = tracer.end()

@@ -275,10 +275,10 @@ def nobody_answers(*options: str) -> None:
             expect("metadata server at 127.0.0.1" in mount.log() and "Connection refused" in mount.log(), f"the log says why: {mount.log()}")
         cluster.up()
         expect(cluster.good("get", "stored", "-") == b"1" * 300_000, "the old version, after a close that failed")
-        lost_at_the_end(cluster, hasty, option)
+        lost_at_the_end(cluster, hasty, *options)
 
 
-def lost_at_the_end(cluster: Any, hasty: str, option: str) -> None:
+def lost_at_the_end(cluster: Any, hasty: str, *options: str) -> None:
     """A signal ends the mount while a program has written something that cannot be stored. The exit code says that it is lost."""
     with Mount(cluster, *options, profile=hasty) as mount:
         file = os.open(mount.file("lost"), os.O_WRONLY | os.O_CREAT)

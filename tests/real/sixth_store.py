@@ -105,6 +105,9 @@ def test_stream() -> None:
 def test_cluster_backup() -> None:
     with third_store.restored("sixth-store-backup-sealed") as cluster:
         expected = third_store.expected_after_restore(cluster)
+        # The account still counted limited/second/expired, which had left the trash but was not deleted yet.
+        expected["administered"]["quotas"][0]["files"] -= 1
+        expected["administered"]["quotas"][0]["size"] -= 2000
         fifth_store.expect_whole(cluster, expected, "from the backup:")
         continue_versions(cluster, expected)
         fifth_store.continue_work(cluster, expected)
