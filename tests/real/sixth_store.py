@@ -55,6 +55,7 @@ def object_versions(s3: Callable[..., Response]) -> dict[str, Any]:
 def continue_versions(cluster: Cluster, expected: dict[str, Any]) -> None:
     """Locked versions cannot be deleted, and deleting a marker brings its object back."""
     old = expected["object_versions"]
+    fourth_store.renew_uploads(cluster)  # or the gateway would expire them
     with gateway(cluster) as s3:
         expect_same(old, object_versions(s3), "version")
         locked = [target for target in old if "-locks/" in target]
