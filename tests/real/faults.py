@@ -82,7 +82,7 @@ def fetch(port, url, method="GET"):
 
 def test_metrics():
     with Cluster(data=3) as cluster:
-        cluster.good("put", cluster.random_file("x", 250_000), "x")
+        cluster.good("put", cluster.random_file("x", 850_000), "x")
         for name, daemon in cluster.daemons().items():
             for path in ("/livez", "/readyz", "/healthz"):
                 expect(fetch(daemon["http"], path) == (200, "ok\n"), f"{name} {path}")

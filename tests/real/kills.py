@@ -151,7 +151,7 @@ def test_client():
         writer.kill()
         writer.wait()
         cluster.bad(3, "NOT_FOUND", "stat", "half")
-        cluster.good("put", cluster.random_file("whole", 500_000), "half")
+        cluster.good("put", cluster.random_file("whole", 1_600_000), "half")
         cluster.good("get", "half", cluster.file("back"))
         expect(harness.digest(cluster.file("back")) == harness.digest(cluster.file("whole")), "the path is free afterwards")
         wait_until(lambda: len(cluster.stored()) == 3 * 4, 60, "the blocks of the dead upload are removed")

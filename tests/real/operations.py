@@ -23,7 +23,7 @@ TIER = "gate"
 def test_a_node_is_lost():
     with Cluster(data=4, config=(EVICTS, "repair_grace=1h")) as cluster:
         for name in ("a", "b"):
-            cluster.good("put", cluster.random_file(name, 800_000), f"files/{name}")
+            cluster.good("put", cluster.random_file(name, 1_600_000), f"files/{name}")
         fsck = cluster.json("fsck")
         expect({key: fsck[key] for key in ("files", "blocks", "whole", "under", "missing", "corrupt")} ==
                {"files": 2, "blocks": 8, "whole": 8, "under": 0, "missing": 0, "corrupt": 0} and fsck["paths"] == [], f"fsck: {fsck}")
