@@ -205,7 +205,8 @@ def test_date():
 
 
 def test_io_errors():
-    file = scenario(cluster={"data": 3}, duration="1h", faults=[at_call(30, crash="meta", **{"for": "150s"})])
+    file = scenario(cluster={"data": 3, "mount": {"hard": False}}, duration="1h",
+                    faults=[at_call(30, crash="meta", **{"for": "150s"})])
     result, output = execute(1, file, 'mkdir "$DFS_MOUNT"/a{,/$\'\\xff\'{1..30}}')
     [error] = result["job"]["io_errors"]
     expect(error["error"] == "EIO" and error["path"].startswith("/a") and error["at_ms"] > 100_000, error)
