@@ -289,11 +289,7 @@ static void on_status(struct dfs_auth_follow *follow, const struct dfs_m_status 
         dfs_auth_registry_replaced(registry);
         return;
     }
-    if (m->status == DFS_BAD_REQUEST)
-        (void)snprintf(words, sizeof words,
-                       "the primary is too old to support replication; upgrade dfs-auth there first");
-    else
-        (void)snprintf(words, sizeof words, "%.*s", (int)m->words.count, m->words.at);
+    (void)snprintf(words, sizeof words, "%.*s", (int)m->words.count, m->words.at);
     give_up(follow, (enum dfs_status)m->status, words);
 }
 

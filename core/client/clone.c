@@ -53,7 +53,7 @@ static const uint32_t phase_edges[CLONE_PHASES] = {
 };
 static const struct dfs_path paths[] = {
     {CLONE_NEW, "command", TO(PLANNING)},
-    {CLONE_PLANNING, "REFUSED TOO_LARGE", TO(PLANNING)},
+    {CLONE_PLANNING, "TOO_LARGE", TO(PLANNING)},
     {CLONE_PLANNING, "ready", TO(SHARING) | TO(COPYING)},
     {CLONE_PLANNING, "error", TO(FAILED)},
     {CLONE_SHARING, "REFUSED", TO(PLANNING)},
@@ -232,9 +232,7 @@ static void plan_again(struct clone *clone, enum dfs_status why)
 
 static void plan_coarser(struct clone *clone)
 {
-    if (clone->plan.leaves_holes)
-        note_failure(clone, DFS_TOO_LARGE, "the file has too many holes to copy; upgrade the metadata servers");
-    else if (clone->join_bytes >= clone->plan.bytes)
+    if (clone->join_bytes >= clone->plan.bytes)
         note_failure(clone, DFS_TOO_LARGE,
                      "cannot copy the file: more than 8,192 separate ranges of it cannot be shared; share partial "
                      "blocks too (--share-all), or download and upload it");
@@ -244,27 +242,8 @@ static void plan_coarser(struct clone *clone)
     plan_again(clone, DFS_TOO_LARGE);
 }
 
-/* Without PLAN_CLONE nothing is shared, but EXTENTS may tell the holes of a whole file. */
-static void plan_without_sharing(struct clone *clone)
-{
-    struct client_clone_plan *plan = &clone->plan;
-
-    plan_again(clone, DFS_REFUSED);
-    if (!plan->leaves_holes && plan->sources_count == 1 && plan->sources[0].offset == 0) {
-        plan->leaves_holes = true;
-        return;
-    }
-    (void)!dfs_client_plan_copy(plan, 0, plan->bytes); /* it may be empty */
-    clone->page = plan->sources_count;
-}
-
 static void ask_plan(struct clone *clone)
 {
-    if (clone->plan.leaves_holes) {
-        dfs_client_small_start(clone->client, task_begin(&clone->task), DFS_MSG_EXTENTS,
-                               &(struct dfs_m_extents){clone->plan.sources[0].file, DFS_SPANS_DATA, clone->position});
-        return;
-    }
     const struct dfs_m_plan_clone request = {
         .sources = clone->plan.sources + clone->page,
         .sources_count = (uint32_t)dfs_min(clone->plan.sources_count - clone->page, DFS_SOURCES_PAGE_MAX),
@@ -295,13 +274,10 @@ static void take_plan(struct clone *clone, const struct dfs_m_extents_page *page
 
 static void on_planned(struct clone *clone, const struct dfs_client_result *result)
 {
-    if (result->status == DFS_OK) {
+    if (result->status == DFS_OK)
         take_plan(clone, result->message);
-    } else if (result->status == DFS_REFUSED && !clone->wanted.put.is_patch) {
-        plan_without_sharing(clone);
-    } else {
+    else
         note_failure(clone, result->status, result->words);
-    }
 }
 
 /* Storing ---------------------------------------------------------------------------------------------------------- */

@@ -113,10 +113,6 @@ struct client_clone_patches dfs_client_plan_patches(const struct client_clone_pl
     for (uint64_t at = 0, to; at < plan->bytes; at = to) {
         const uint64_t shared_to = next < plan->copies_count ? plan->copies[next].from : plan->bytes;
 
-        if (at < shared_to && plan->leaves_holes) {
-            to = shared_to;
-            continue;
-        }
         if (at < shared_to) {
             patches.sources[patches.sources_count] = source_at(plan, at, shared_to - at);
             to = at + patches.sources[patches.sources_count++].length;

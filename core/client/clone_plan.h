@@ -18,7 +18,6 @@ struct client_clone_plan {
     uint64_t *copied_ends;     /* the offset in the PUT's source after each */
     uint32_t copies_count;
     uint64_t copied_bytes;
-    bool leaves_holes; /* the other ranges are holes of the source, and need no patch */
 };
 
 /* false: the sum of the lengths and `wanted->offset` exceeds INT64_MAX. Close it in any case. */

@@ -109,7 +109,7 @@ static void add_domains(json_t *health, const struct dfs_m_health_done *done)
                                         dfs_json_number(done->misplaced)));
 }
 
-/* null: the server is too old to report it, or has not measured it yet. */
+/* null: the server has not measured it yet. */
 static json_t *disk_json(const struct dfs_w_disk *disk)
 {
     static const char *const states[DFS_DISK_STATE_COUNT] = {"unknown", "unknown", "ok",     "nearly_full",

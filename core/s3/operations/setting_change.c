@@ -219,14 +219,6 @@ static void on_changed(struct s3_call *call, const struct dfs_client_result *res
     remove_anchors(exchange);
 }
 
-static struct s3_error unsupported(const struct s3_exchange *exchange)
-{
-    if (!exchange->s3->keys.own->is_known)
-        return s3_error(S3_SLOW_DOWN, NULL);
-    return s3_error(S3_NOT_IMPLEMENTED, "The auth or metadata servers are too old for bucket settings; "
-                                        "upgrade them, and try again after a minute.");
-}
-
 static void store(struct s3_change *change, const struct dfs_m_looked *bucket)
 {
     struct s3_exchange *exchange = change->exchange;
@@ -235,9 +227,8 @@ static void store(struct s3_change *change, const struct dfs_m_looked *bucket)
     change->setting->inode = bucket->item.entry;
     change->setting->author_id = exchange->account->id;
     strcpy(change->setting->author, exchange->account->name);
-    if (!s3_settings_path(exchange->s3, &change->name, path) || exchange->account->id == 0 ||
-        bucket->reports_writers == 0) {
-        change->done(exchange, unsupported(exchange));
+    if (!s3_settings_path(exchange->s3, &change->name, path)) {
+        change->done(exchange, s3_error(S3_SLOW_DOWN, NULL));
         return;
     }
     s3_setting_encode(change->setting, &change->file);
@@ -260,7 +251,7 @@ static void unlink_file(struct s3_change *change)
     if (!change->has_name)
         change->done(exchange, S3_FINE);
     else if (!s3_settings_path(exchange->s3, &change->name, path)) /* another gateway may have stored it */
-        change->done(exchange, unsupported(exchange));
+        change->done(exchange, s3_error(S3_SLOW_DOWN, NULL));
     else
         s3_call_start(
             exchange->s3->accounts.own.client, &change->call, DFS_CLIENT_UNLINK,

@@ -169,7 +169,7 @@ static void on_file(struct s3_call *call, const struct dfs_client_result *result
     struct s3_cached *cached = dfs_container_of(call, struct s3_cached, call);
     const struct dfs_m_looked *looked = result->message;
 
-    if (result->status != DFS_OK || looked->reports_writers == 0) {
+    if (result->status != DFS_OK) {
         finish(cached, s3_is_absent(result->status) ? S3_SETTING_ABSENT : S3_SETTING_UNAVAILABLE);
         return;
     }
