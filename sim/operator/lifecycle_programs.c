@@ -563,7 +563,7 @@ static struct sim_inodes_change commit_of(struct sim_lifecycle *life, struct lif
     if (falls_back(life, program)) {
         change.verb = SIM_INODES_PUT;
         change.appends = appends;
-        change.separates = !appends && at_path->inode != 0;
+        change.separates = !appends && at_path->inode != 0 && at_path->content != base;
         change.attributes = newest->attributes;
         change.attributes.modified_ns = 0;
         change.leaves_mode_open = at_path->inode != 0 || descriptor_of(life, program)->has_other_permissions ||
@@ -637,7 +637,10 @@ static void commit(struct sim_lifecycle *life, struct life_program *program)
     program->writes_count = 0;
     life_predict(life, &change);
     if (change.separates) /* it must not erase another file that has taken the path */
-        life->permitted = (life->permitted & ~SIM_STATUS_BIT(DFS_OK)) | SIM_STATUS_BIT(DFS_PRECONDITION_FAILED);
+        life->permitted &= ~SIM_STATUS_BIT(DFS_OK);
+    /* One with the same bytes may be the open version, restored, or only a copy of it. */
+    if (change.verb == SIM_INODES_PUT && !change.appends && life->model.names[program->name].inode != 0)
+        life->permitted |= SIM_STATUS_BIT(DFS_PRECONDITION_FAILED);
     const enum dfs_status status = SIM_CALL(&program->calls, SYNC, handle, .handle = program->handle);
 
     if ((life->permitted & SIM_STATUS_BIT(status)) == 0)

@@ -1,7 +1,7 @@
 /*
  * Three mounts write new files until a quota is full, while the leader may crash. Usage only grows, so a refusal is
- * unjust if the file would fit beside those that were stored or being written before its close returned. In
- * the posix mode, a file that could not fit when it was created must fail at its write, because programs ignore close.
+ * unjust if the file would fit beside those that were stored or being written before its close returned. A
+ * file that could not fit when it was created must fail at its write, because programs ignore close.
  */
 #include "core/base/mem.h"
 #include "core/base/minmax.h"
@@ -139,9 +139,9 @@ static void closed(struct sim_quota_race *race, struct writer *writer)
 /* The writer's last command has ended. */
 static void advance(struct sim_quota_race *race, struct writer *writer)
 {
-    const bool checks_write = writer->code == DFS_FILES_WRITE && writer->node.config.files.is_posix;
+    const bool checks_write = writer->code == DFS_FILES_WRITE;
 
-    if (writer->code == DFS_FILES_WRITE)
+    if (checks_write)
         writer->is_refused = writer->result.status == DFS_QUOTA_EXCEEDED;
     if (checks_write && writer->is_hopeless)
         (void)sim_console_status(race->console, "a write beyond the quota", writer->result.status, DFS_QUOTA_EXCEEDED);
