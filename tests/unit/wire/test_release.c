@@ -1,4 +1,4 @@
-/* Release numbers:  how any number is displayed. */
+/* Release numbers: how any number is displayed. */
 #include "tests/unit/base/check.h"
 
 #include "core/base/limits.h"
