@@ -322,8 +322,8 @@ enum dfs_status dfs_put_stream(struct dfs *dfs, dfs_reader *read, void *ctx, con
 /*
  * Copies a regular file atomically. The copy shares the blocks of the source, so no data moves, except that of blocks
  * that are less protected than new ones or used only in part. `how` is as for an upload, with the source in the place
- * of the local file. Properties are copied, but extended attributes
- * are not. Without the source's ACL, the group keeps only its own rights.
+ * of the local file. Properties are copied, but extended attributes are not. Without the source's ACL, the group keeps
+ * only its own rights.
  *
  * DFS_BAD_REQUEST  the source is a symbolic link, FIFO or socket.
  * DFS_TOO_LARGE    more than 8,192 ranges between holes would have to move.
@@ -394,7 +394,7 @@ enum dfs_status dfs_get_stream(struct dfs *dfs, const char *path, dfs_writer *wr
  *
  * If the file was deleted, the commit goes to the path by which it was opened, with the same mode and owner. Appends
  * continue the file at that path, or begin a new one. If another file is there, other writes replace it only after
- * such a truncation, and otherwise fail with DFS_PRECONDITION_FAILED.
+ * such a truncation, and otherwise fail with DFS_PRECONDITION_FAILED. A restore of the open version is the same file.
  */
 struct dfs_file;
 

@@ -66,8 +66,7 @@ enum dfs_client_command {
     DFS_CLIENT_ACCESS_KEY,  /* dfs_client_access_key: asks auth, and is answered with ACCESS_KEY_DONE */
 
     /* One command for each REQUEST of core/wire/schema.h: DFS_CLIENT_STAT, ... The argument is the struct of the message
-     * (NULL: all zeros); the client fills in `operation`. BAD_REQUEST: a field exceeds its limit. REFUSED: the metadata
-     * server is too old for the request. */
+     * (NULL: all zeros); the client fills in `operation`. BAD_REQUEST: a field exceeds its limit. */
     DFS_CLIENT_REQUESTS = 100,
 #define X(number, NAME, ...) DFS_CLIENT_##NAME = DFS_CLIENT_REQUESTS + (number),
     DFS_REQUEST_MAP(X)

@@ -1,7 +1,7 @@
 /*
  * targets.h - the servers that a monitoring system should scrape.
  *
- * A server reports an address `http`. Port 0: it has none, or is too old to say. An IP of zeros stands for the IP at
+ * A server reports an address `http`. Port 0: it has none. An IP of zeros stands for the IP at
  * which the cluster reaches that server. Data servers report it in JOIN, and it is journaled. A metadata server reports
  * its own, and that of its host's auth server, to the others through the log. Therefore every metadata server has the
  * same list, and it includes servers that are down.

@@ -45,7 +45,7 @@ typedef uint32_t meta_copy_no;  /* 0: none */
 enum meta_drained {
     META_DRAINED_UNCOMPARED,
     META_DRAINED_COMPARED,     /* or there is no need; if it differs, the block is disputed */
-    META_DRAINED_INCOMPARABLE, /* it cannot be read, or servers are too old */
+    META_DRAINED_INCOMPARABLE, /* it cannot be read */
     META_DRAINED_UNIQUE        /* no replica that stays has its content, so repair copies it */
 };
 

@@ -7,7 +7,7 @@
 /* What the auth server has granted for an access key. */
 struct s3_grant {
     char account[DFS_USER_BYTES_MAX + 1]; /* for an author, ~BUCKET */
-    uint64_t account_id;                  /* 0: the auth server is too old */
+    uint64_t account_id;
     char scope[DFS_SCOPE_BYTES_MAX + 1];
     char token[DFS_TOKEN_BYTES_MAX + 1];
     uint64_t serial;          /* a later grant has a higher one */

@@ -49,7 +49,7 @@ void s3_reader_cancel(struct s3_reader *reader); /* harmless if it is not waitin
 void s3_settings_expire(struct s3_settings *settings, const struct s3_setting_name *name);
 
 /* The directory of all settings, with a '/' at its end. false: the auth server has not named the gateway's account,
- * because it has not answered or is too old for settings. */
+ * because it has not answered yet. */
 bool s3_settings_directory(const struct dfs_s3 *s3, char ret_path[S3_PATH_BYTES]);
 bool s3_settings_path(const struct dfs_s3 *s3, const struct s3_setting_name *name, char ret_path[S3_PATH_BYTES]);
 

@@ -7,7 +7,7 @@
 /* clang-format off */
 
 /* How much there is and can still be stored, with the copies that are wanted. For anybody.
- * seals: clients get keys to encrypt new files; 0: they do not, or the metadata server is too old to report it.
+ * seals: clients get keys to encrypt new files.
  * has_trash: the server fills the fields after it. trash_bytes: the sum of the sizes of the versions in the trash.
  * quotas: the tightest that apply to this account at `path`. */
 #define DFS_FIELDS_M_SPACE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U8(NUM, S, reserved) \
