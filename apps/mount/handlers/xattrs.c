@@ -13,11 +13,11 @@
 static bool accept_name(fuse_req_t request, const char *name)
 {
     const bool is_prefix = strcmp(name, DFS_XATTR_PREFIX) == 0 || strcmp(name, DFS_XATTR_TRUSTED_PREFIX) == 0;
-    const int error = dfs_xattr_class(name) != 0 ? 0 : is_prefix ? EINVAL : EOPNOTSUPP;
 
-    if (error != 0)
-        (void)fuse_reply_err(request, error);
-    return error == 0;
+    if (dfs_xattr_class(name) != 0)
+        return true;
+    (void)fuse_reply_err(request, is_prefix ? EINVAL : EOPNOTSUPP);
+    return false;
 }
 
 static void reply_bytes(const struct mount_call *call, const void *bytes, size_t count)
