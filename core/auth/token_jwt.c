@@ -171,7 +171,7 @@ bool dfs_jwt_has_actor(const char *token, size_t count)
     return has_actor;
 }
 
-/* No account has ':' in its name, so whoever reads only `sub` cannot take this for the account's own token. */
+/* Account names cannot contain ':', so `sub` alone never identifies this token as the account's own. */
 static void add_actor(json_t *json, const char *account, const char *actor)
 {
     char subject[DFS_USER_BYTES_MAX + 1];

@@ -13,9 +13,9 @@ void dfs_files_on_rename(struct dfs_files *files, uint64_t id, const struct dfs_
 void dfs_files_on_link(struct dfs_files *files, uint64_t id, const struct dfs_files_link *wanted);
 
 /*
- * A program that unpacks a tree with a directory `.snapshots` finds the index there, and goes on to fill it. Unless the
- * parent has snapshots of its own, a real directory then takes that name, and the command fails as stale, so that the
- * kernel resolves its path again. Returns whether the command is such a one, and was taken over.
+ * A program that unpacks a directory named `.snapshots` finds the snapshot index under that name, and creates files in
+ * it. Unless the parent has snapshots of its own, this creates a real directory instead, and fails the command as stale
+ * so that the kernel resolves the path again. true: it handles the command, and the caller must not.
  */
 bool dfs_files_hides_index(struct dfs_files *files, uint64_t id, uint32_t code, const void *argument);
 
