@@ -55,8 +55,8 @@ def overwrites_fill_an_account(place: Place) -> None:
     def overwrite(count: int) -> None:
         for _ in range(count):
             offset, data = draw.randrange(len(content) - RECORD), draw.randbytes(RECORD)
-            content[offset:offset + RECORD] = data
             os.pwrite(file, data, offset)
+            content[offset:offset + RECORD] = data
             os.fsync(file)
 
     draw, content = random.Random(1), bytearray(b"x" * 2_000_000)

@@ -12,13 +12,14 @@ bool dfs_files_quota_is_near(const struct files_dirty *dirty, uint64_t end)
     const struct dfs_files *files = dirty->files;
     const struct files_node *node = dirty->node;
     const bool grows = end > dirty->size_bytes && end > node->size_bytes;
+    const bool is_full = files->grown_bytes >= node->quota.fits_until;
     const bool is_stale =
         node->quota.known_at <= files->quota_refused_at || files->clock.now - node->quota.known_at > TRUST_NS;
 
     /* Write-behind may have queued the removals that make room. */
     if (!files->has_quotas || !dfs_files_has_kernel(files) || files->queue.count > 0 || node->is_scratch)
         return false;
-    return is_stale || (grows && files->grown_bytes + (end - dirty->size_bytes) > node->quota.fits_until);
+    return is_stale || is_full || (grows && files->grown_bytes + (end - dirty->size_bytes) > node->quota.fits_until);
 }
 
 static void on_checked(struct files_call *call, const struct dfs_client_result *result)

@@ -96,20 +96,29 @@ static bool drops_synced_blocks(const struct dfs_meta *meta, const struct meta_u
     return synced > commit->composition->synced;
 }
 
+static bool is_seen(const struct dfs_meta *meta, const struct meta_version *version)
+{
+    return (version->marks & META_VERSION_SEEN) != 0 || meta_backup_may_have(meta, version->serial);
+}
+
+bool meta_edit_keeps(const struct dfs_meta *meta, const struct meta_version *version, bool overwrites)
+{
+    return version->size_bytes > 0 && (overwrites || is_seen(meta, version));
+}
+
 /* The version before an edit is of no use to people, unless it has the only synced copy of some bytes, a backup
  * lists it, or a program that cannot pin it may be reading it. */
 static enum meta_ends how_it_ends(const struct dfs_meta *meta, const struct meta_upload *upload,
                                   const struct meta_commit *commit)
 {
     const struct meta_version *previous = commit->previous;
-    const bool is_seen = (previous->marks & META_VERSION_SEEN) != 0 || meta_backup_may_have(meta, previous->serial);
 
     if (upload->entry != 0 && previous->size_bytes == 0 && commit->composition->size_bytes == 0)
         return META_ENDS_EDITED; /* it would hide the last content from a restore */
     if (upload->entry == 0 || commit->body->edit.kind == DFS_EDIT_REPLACE || drops_synced_blocks(meta, upload, commit))
         return META_ENDS_REPLACED;
-    return previous->size_bytes > 0 && (is_seen || commit->body->edit.keeps_previous != 0) ? META_ENDS_REPLACED
-                                                                                           : META_ENDS_EDITED;
+    return meta_edit_keeps(meta, previous, commit->body->edit.keeps_previous != 0) ? META_ENDS_REPLACED
+                                                                                   : META_ENDS_EDITED;
 }
 
 bool meta_commit_hides_previous(const struct dfs_meta *meta, const struct meta_upload *upload,

@@ -25,6 +25,9 @@ static inline bool meta_edit_is_hidden(const struct dfs_w_edit *edit)
     return edit->kind == DFS_EDIT_SPILL || edit->kind == DFS_EDIT_REBASE || edit->kind == DFS_EDIT_COMPACT;
 }
 
+/* Whether an edit of this version would leave it in the trash. */
+bool meta_edit_keeps(const struct dfs_meta *meta, const struct meta_version *version, bool overwrites);
+
 /* Whether there is a previous version, and it will be hidden instead of staying in the trash. */
 bool meta_commit_hides_previous(const struct dfs_meta *meta, const struct meta_upload *upload,
                                 const struct meta_commit *commit);

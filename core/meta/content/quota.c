@@ -533,8 +533,9 @@ enum dfs_status meta_quota_growth(struct dfs_meta *meta, const struct meta_peer 
     struct change change = {.meta = meta, .peer = peer};
     uint32_t own_effects = 0;
 
-    /* The commit moves the file to the writer's account. */
-    change.charged.files = meta_version_account(meta->ns, growths[0].file) != account_of(meta, peer);
+    /* The commit adds a version to the writer's account, unless it hides one that the account has. */
+    change.charged.files = meta_version_account(meta->ns, growths[0].file) != account_of(meta, peer) ||
+                           meta_edit_keeps(meta, growths[0].file, growths[0].overwrites);
     for (size_t i = 0; i < count; i++) {
         change.charged.bytes += growths[i].new_bytes;
         add_growth(&change, growths[i].file, growths[i].bytes);
@@ -552,13 +553,16 @@ bool meta_quota_may_apply(const struct dfs_meta *meta, const struct meta_peer *p
 uint64_t meta_quota_size(struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_version *file)
 {
     const struct meta_account *account = account_of(meta, peer);
-    const struct meta_usage nothing = {.bytes = 0};
+    const struct meta_usage replaced = {.files = file->size_bytes > 0};
     struct change change = {.meta = meta, .peer = peer, .left_bytes = META_UNLIMITED};
     struct meta_usage used = account->usage;
 
-    if (meta->config.trash_yields)
+    if (meta->config.trash_yields) {
         used.bytes -= meta_quota_of_account(account).trash_bytes;
-    (void)excess_of(&change, used, nothing, account->limits);
+        used.files -= account->trash_files;
+    }
+    if (excess_of(&change, used, replaced, account->limits) == EXCESS_FILES)
+        change.left_bytes = 0;
     add_growth(&change, file, 0);
     (void)exceeds_directory(&change);
     dfs_free(change.effects);

@@ -47,6 +47,7 @@ struct meta_growth {
     const struct meta_version *file;
     uint64_t bytes;
     uint64_t new_bytes; /* to be uploaded: without holes, and with overwrites */
+    bool overwrites;
 };
 
 /* QUOTA_CHECK. Judges the first growth; the others only use up its quotas. */

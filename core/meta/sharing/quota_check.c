@@ -20,7 +20,10 @@ static bool find_growth(struct dfs_meta *meta, const struct meta_peer *peer, con
     const uint64_t bytes = dfs_min(beyond_bytes, sent->growth_bytes);
     const uint64_t stored_bytes = dfs_min(sent->growth_bytes - bytes, sent->new_bytes);
 
-    *ret_growth = (struct meta_growth){file, bytes, sent->new_bytes - stored_bytes};
+    *ret_growth = (struct meta_growth){.file = file,
+                                       .bytes = bytes,
+                                       .new_bytes = sent->new_bytes - stored_bytes,
+                                       .overwrites = sent->new_bytes > sent->growth_bytes};
     return true;
 }
 

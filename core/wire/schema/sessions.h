@@ -37,8 +37,7 @@
 
 /* changed: the indexes of this page's pins that are no longer the newest version of their entry. was_repeated: the
  * server has accepted is_repeat; otherwise the client sends the page in full. may_repeat: it will accept that next
- * time. has_quotas: the account has one on its size, or some directory has one. writes_behind: the setting
- * write_behind is on. */
+ * time. has_quotas: the account or some directory has one. writes_behind: the setting write_behind is on. */
 #define DFS_FIELDS_M_RENEWED(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, epoch) DFS_U64(NUM, S, stamp) LIST(S, changed, number, DFS_PINS_PAGE_MAX) \
     DFS_U32(NUM, S, features) DFS_BOOL(NUM, S, was_repeated) DFS_BOOL(NUM, S, may_repeat) \
