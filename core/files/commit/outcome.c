@@ -86,10 +86,14 @@ void dfs_files_outcome_fail(struct files_upload *upload, const struct dfs_client
 
 void dfs_files_outcome_note_refusal(struct files_dirty *dirty, enum dfs_status status)
 {
-    dirty->refusal = dfs_files_is_refusal(status) ? status : DFS_OK;
-    if (dirty->refusal == DFS_OK)
+    if (dfs_files_is_refusal(status)) {
+        dirty->refusal = status;
+    } else {
         dirty->refuses_until = 0;
-    if (dirty->refusal == DFS_QUOTA_EXCEEDED) {
+        if (!dirty->has_refused_write) /* otherwise the close must still name the cause */
+            dirty->refusal = DFS_OK;
+    }
+    if (status == DFS_QUOTA_EXCEEDED) {
         dirty->files->has_quotas = true;
         dirty->files->quota_refused_at = dirty->files->clock.now;
     }
@@ -112,7 +116,7 @@ void dfs_files_outcome_take(struct files_upload *upload, const struct dfs_client
     }
     dfs_files_outcome_note_refusal(dirty, result->status);
     /* Only a successful commit is told that a compaction is due, but this one may need the space that it frees. */
-    if (dirty->refusal == DFS_QUOTA_EXCEEDED && upload->by_entry && dirty->node->state.is_sliced != 0) {
+    if (result->status == DFS_QUOTA_EXCEEDED && upload->by_entry && dirty->node->state.is_sliced != 0) {
         dfs_files_compact(dirty->files, dirty->node);
         dfs_files_compaction_charge(dirty->files, dirty->node, upload->bytes);
     }

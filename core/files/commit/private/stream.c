@@ -74,7 +74,7 @@ static void on_ended(struct files_upload *upload, const struct dfs_client_result
     dfs_files_outcome_note_refusal(dirty, result->status);
     dfs_files_phase_abort_upload(dirty);
     dfs_files_phase_enter(dirty, FILES_DIRTY_IDLE, "failed");
-    if (dirty->refusal != DFS_OK)
+    if (dfs_files_is_refusal(result->status))
         dfs_files_fail(dirty, result->status, result->words);
     else if (result->words != NULL) /* a failing close would blame the cache */
         dfs_trace_note(&dirty->files->env, result->status, result->words);
