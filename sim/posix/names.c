@@ -26,6 +26,7 @@ struct slot {
     uint64_t entry;   /* 0: the name is free */
     uint64_t holders; /* bits of the hosts that share its reservation; 0: it is published */
     uint64_t type;    /* enum sim_posix_type, without padding */
+    uint64_t unseen;  /* what `entry` was until a holder found it; 0: the file was published by then */
 };
 
 /* Row 0 is the top directory, and the others are its subdirectories. */
@@ -156,8 +157,10 @@ static bool identify(const struct search *search, struct slot *slot, const struc
 {
     if (event->step.entry == 0)
         return true;
-    if ((slot->entry & UNSEEN) != 0 && search->events[slot->entry & ~UNSEEN].step.began < event->first_seen)
+    if ((slot->entry & UNSEEN) != 0 && search->events[slot->entry & ~UNSEEN].step.began < event->first_seen) {
+        slot->unseen = slot->holders != 0 ? slot->entry : 0;
         slot->entry = event->step.entry;
+    }
     return slot->entry == event->step.entry;
 }
 
@@ -263,11 +266,16 @@ static bool has_link_count(const struct search *search, const struct tree *tree,
     return names_of(tree, event->step.entry, &slot) == links || (links == 0 && may_be_invisible(search, slot, event));
 }
 
+static bool is_reservation_of(const struct slot *slot, uint64_t entry)
+{
+    return slot != NULL && slot->holders != 0 && (slot->entry == entry || slot->unseen == entry);
+}
+
 static void apply_to_reservation(struct tree *tree, const struct sim_posix_step *step)
 {
     for (size_t row = 0; row <= SIM_POSIX_SUBDIRECTORIES; row++) {
         for (struct slot *slot = tree->rows[row]; slot < tree->rows[row] + SIM_POSIX_FILES; slot++) {
-            if (slot->entry == step->entry && slot->holders != 0)
+            if (is_reservation_of(slot, step->entry))
                 *slot = (struct slot){.entry = step->kind == PUBLISH ? slot->entry : 0};
         }
     }
@@ -516,7 +524,8 @@ static bool visit(struct search *search, const struct tree *tree, const struct e
     for (size_t row = 0; row <= SIM_POSIX_SUBDIRECTORIES; row++) {
         for (size_t name = 0; name < SIM_POSIX_NAMES; name++)
             hash = mix(mix(hash + tree->rows[row][name].entry) + (tree->rows[row][name].type << 62) +
-                       tree->rows[row][name].holders);
+                       tree->rows[row][name].holders) +
+                   tree->rows[row][name].unseen;
     }
     if (2 * search->visited_count >= search->visited_room) {
         const size_t room = 4 * search->visited_room + 1024;
@@ -621,9 +630,12 @@ static bool is_awaited(const struct search *search, struct tree *tree, uint64_t 
         const struct slot *slot = slot_at(tree, event->step.parent, event->step.name);
         const struct slot *to = slot_at(tree, event->step.to_parent, event->step.to_name);
         const bool exchanges = event->step.kind == SIM_POSIX_EXCHANGE;
+        const struct slot *source = NULL;
 
-        if ((slot != NULL && slot->entry == entry && (exchanges || !is_visible(slot, event))) ||
-            (exchanges && to != NULL && to->entry == entry) || event->step.source == entry)
+        if (event->step.source != 0)
+            (void)names_of(tree, event->step.source, &source);
+        if ((is_reservation_of(slot, entry) && (exchanges || !is_visible(slot, event))) ||
+            (exchanges && is_reservation_of(to, entry)) || is_reservation_of(source, entry))
             return true;
     }
     return false;
