@@ -2,7 +2,7 @@
  * compare.h - has data servers read replicas of a block, and compares their digests.
  *
  * A comparison acts on what it learns: corrupt and missing replicas are replaced, and a difference begins a dispute
- * (disputes.h). Servers that are too old to report a digest abstain.
+ * (disputes.h).
  *
  * A *proof* also has two servers decode the block, from shards 0 to 3 and from 2 to 5. Each checks that the other two
  * shards follow from its four. If the results agree with each other and with the replicas, any four yield the block.

@@ -210,7 +210,6 @@ static void tally(const struct dfs_meta *meta, struct meta_deep_check *check, co
         if (reading->numbers != 0 && (reading->status == DFS_OK || reading->status == DFS_BLOCK_CORRUPT))
             continue; /* the wrong shard is among the known failures, or the block is disputed */
         verified += reading->status == DFS_OK;
-        check->figures.uncompared += reading->status == DFS_OK && !reading->has_digest;
         if (reading->status != DFS_OK && reading->status != DFS_ABORTED)
             add_failure(&failures, meta_node_at(meta, reading->claim.node), reading->status);
     }

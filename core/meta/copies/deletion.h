@@ -8,7 +8,7 @@
  *             released   an operator gave up the blocks of that epoch (`dfs lost rm`), or a full disk did (garbage.h).
  *   DELETED   the file's EXPIRE is synced. A server that was absent then gets the order when it returns (missed.h).
  *   EXCESS    as many others as wanted were read since the copy became one too many, and all of these still stand on ACTIVE data servers that are not drained.
- *             It has the same digest as they have, unless it was rejected or a server is too old to report one.
+ *             It has the same digest as they have, unless it was rejected.
  *             Or it belongs to one form of a block, and the other was proved and still stands in the same way (conversions.h).
  *   BAD       the checksum was seen to be wrong, or the copy cannot be read however often it is tried, and it is replaced.
  *

@@ -95,9 +95,9 @@ enum dfs_deep_action { DFS_DEEP_SELECT, DFS_DEEP_RUN, DFS_DEEP_END };
     ID(S, check) NUM(S, action, uint8_t, 1, 0, DFS_DEEP_END) TEXT(S, prefix, DFS_PATH_BYTES_MAX) \
     TEXT(S, after, DFS_PATH_BYTES_MAX)
 /* more: the action must be repeated, SELECT with this `after`. bytes: of all replicas of the selected blocks.
- * verified, corrupt, unverified: count replicas; a block without any counts as one unverified. uncompared: those of the
- * verified whose servers are too old to report a digest. differing: counts blocks. unlisted: blocks with corrupt or
- * unverified replicas that FINDINGS omits, because there are too many. */
+ * verified, corrupt, unverified: count replicas; a block without any counts as one unverified. uncompared: always 0.
+ * differing: counts blocks. unlisted: blocks with corrupt or unverified replicas that FINDINGS omits, because there
+ * are too many. */
 #define DFS_FIELDS_M_DEEP_CHECKED(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_BOOL(NUM, S, more) TEXT(S, after, DFS_PATH_BYTES_MAX) DFS_U64(NUM, S, blocks) DFS_U64(NUM, S, bytes) \
     DFS_U64(NUM, S, done_bytes) DFS_U64(NUM, S, verified) DFS_U64(NUM, S, corrupt) DFS_U64(NUM, S, unverified) \
