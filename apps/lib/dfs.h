@@ -388,7 +388,7 @@ enum dfs_status dfs_get_stream(struct dfs *dfs, const char *path, dfs_writer *wr
  *
  * A commit follows the file through renames, and keeps what other programs have written to other ranges, unless you
  * have truncated the file to zero bytes since the last commit. Appends go after those of other programs. The open file
- * then shows both.
+ * then shows both. As with cp, dfs_put gives new content to the same file, so your writes then go into that content.
  * If you write an empty or new file beyond the space for `cache`, and another program commits to it first, your commit
  * fails with DFS_PRECONDITION_FAILED.
  *

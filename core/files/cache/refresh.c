@@ -413,6 +413,8 @@ static bool catch_up(struct files_request *request, const struct files_sighting 
         !dfs_files_commits_whole(dirty, &dirty->edits) || (is_same_file && dfs_files_by_path_edits_ranges(dirty));
 
     if (applies && differs && !dfs_files_dirty_is_spilled(dirty)) {
+        if (node->entry == 0) /* another program has created the file first, and has chosen who may read it */
+            dirty->edits.sets &= ~(uint32_t)(DFS_SETS_MODE | DFS_SETS_UID | DFS_SETS_GID);
         dfs_files_node_promote(&files->nodes, node, seen->item->entry);
         follow(files, node, seen);
     }
