@@ -185,6 +185,13 @@ struct files_mode_change {
     uint64_t epoch; /* of the leader, as far as it was known then */
 };
 
+/* The snapshot index that a real directory has replaced, until the kernel repeats the command (calls/names.h). */
+struct files_hidden_index {
+    uint64_t node; /* 0: none */
+    uint64_t parent;
+    uint32_t pid;
+};
+
 struct dfs_files {
     struct dfs_env env;
     struct dfs_files_config config;
@@ -245,6 +252,7 @@ struct dfs_files {
     struct files_ahead *scans; /* NULL: no file was read lately */
     uint64_t seed;
     struct files_space space;
+    struct files_hidden_index hidden_index;
     uint64_t grown_bytes;                /* by which writes have extended any files */
     bool cluster_writes_behind;          /* its setting write_behind is on */
     bool has_quotas;                     /* as in RENEWED */

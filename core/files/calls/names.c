@@ -34,7 +34,8 @@ struct change {
     struct dfs_w_attributes attributes;
     uint16_t umasked;
     bool if_absent;
-    bool hides_index;   /* no program has asked for this directory (dfs_files_hides_index) */
+    bool hides_index;   /* no program has asked for this change (dfs_files_hides_index) */
+    uint32_t hider;     /* the process whose command has caused it */
     enum dfs_kind kind; /* of what is made */
     uint64_t linked;    /* LINK: the node, which the kernel keeps meanwhile */
     bool is_unchecked;  /* in a sticky directory, the kernel saw no target whose owner it could check */
@@ -245,8 +246,12 @@ static void on_index_hidden(struct files_call *call, const struct dfs_client_res
         return;
     }
     dfs_files_folder_gap(change->name.parent);
-    if (index != NULL && dfs_files_node_is_past(index))
+    if (index != NULL && dfs_files_node_is_past(index)) {
         dfs_files_node_unname(&files->nodes, index);
+        if (result->status == DFS_OK)
+            files->hidden_index = (struct files_hidden_index){
+                .node = index->number, .parent = change->name.parent->number, .pid = change->hider};
+    }
     dfs_files_end_status(&change->base, DFS_PRECONDITION_FAILED,
                          "a real directory has taken the name " DFS_SNAPSHOTS_NAME "; resolve the path again");
 }
@@ -301,6 +306,27 @@ void dfs_files_on_make(struct dfs_files *files, uint64_t id, uint32_t code, cons
         dfs_files_end_status(&change->base, DFS_TOO_LARGE, "the target of a link must not exceed 1024 bytes");
 }
 
+static void remove_go(struct files_request *request, enum dfs_status status, const char *words);
+
+/* The command's path begins inside the index, so resolving it again has not led to the real directory. */
+static bool shows_index_again(struct dfs_files *files, uint64_t id, uint64_t node)
+{
+    const struct files_hidden_index hidden = files->hidden_index;
+    struct files_node *parent = dfs_files_node_find(&files->nodes, hidden.parent);
+    struct files_name name;
+
+    if (hidden.pid != files->caller_pid)
+        return false;
+    files->hidden_index = (struct files_hidden_index){.node = 0};
+    if (node != hidden.node || parent == NULL || !dfs_files_name_set(&name, parent, DFS_SNAPSHOTS_NAME))
+        return false;
+    struct change *change = change_new(files, id, DFS_FILES_REMOVE_FOLDER, &name, remove_go);
+
+    change->hides_index = true;
+    remove_go(&change->base, DFS_OK, NULL);
+    return true;
+}
+
 bool dfs_files_hides_index(struct dfs_files *files, uint64_t id, uint32_t code, const void *argument)
 {
     const bool adds_name = code == DFS_FILES_CREATE || code == DFS_FILES_MAKE_FOLDER || code == DFS_FILES_MAKE_LINK ||
@@ -313,6 +339,8 @@ bool dfs_files_hides_index(struct dfs_files *files, uint64_t id, uint32_t code, 
     const struct dfs_files_make *wanted = argument;
     const struct files_node *index = dfs_files_node_find(&files->nodes, wanted->parent);
 
+    if (shows_index_again(files, id, wanted->parent))
+        return true;
     if (index == NULL || !dfs_files_is_live_index(index) ||
         !dfs_files_name_set(&name, index->parent, DFS_SNAPSHOTS_NAME))
         return false;
@@ -323,6 +351,7 @@ bool dfs_files_hides_index(struct dfs_files *files, uint64_t id, uint32_t code, 
     change->umasked = dfs_files_umasked(&folder);
     change->kind = DFS_KIND_FOLDER;
     change->hides_index = true;
+    change->hider = files->caller_pid;
     change->base.text = dfs_client_copy_text("");
     make_go(&change->base, DFS_OK, NULL);
     return true;
@@ -350,7 +379,10 @@ static void on_removed(struct files_call *call, const struct dfs_client_result *
 
     if (replied(change, result) != NULL)
         removed_at(change->base.files, &change->name, result->message);
-    dfs_files_end_status(&change->base, result->status, result->words);
+    if (change->hides_index)
+        dfs_files_end_status(&change->base, DFS_READ_ONLY, DFS_READ_ONLY_WORDS);
+    else
+        dfs_files_end_status(&change->base, result->status, result->words);
 }
 
 static void remove_go(struct files_request *request, enum dfs_status status, const char *words)

@@ -15,7 +15,8 @@ void dfs_files_on_link(struct dfs_files *files, uint64_t id, const struct dfs_fi
 /*
  * A program that unpacks a directory named `.snapshots` finds the snapshot index under that name, and creates files in
  * it. Unless the parent has snapshots of its own, this creates a real directory instead, and fails the command as stale
- * so that the kernel resolves the path again. true: it handles the command, and the caller must not.
+ * so that the kernel resolves the path again. If the command then returns to the index, the directory is removed.
+ * true: it handles the command, and the caller must not.
  */
 bool dfs_files_hides_index(struct dfs_files *files, uint64_t id, uint32_t code, const void *argument);
 

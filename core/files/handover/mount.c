@@ -154,7 +154,7 @@ static void carry_experience(struct files_codec *codec, struct dfs_client_experi
  *   idle: lost_names discards awaiting_discards blocked blocked_bytes due due_locks due_nodes released is_over
  *     drain is_stopping closing closing_timer stop
  *   assumed, or learned again: listed mode_change has_quotas cluster_writes_behind grown_bytes quota_refused_at
- *   abandoned: compaction prefetch lock_parked ahead_bytes ahead readers guesses scans */
+ *   abandoned: compaction prefetch lock_parked ahead_bytes ahead readers guesses scans hidden_index */
 static void carry_files(struct files_codec *codec, struct dfs_files *files)
 {
     struct dfs_client_experience experience = dfs_client_experience(files->adapter.client);
