@@ -175,7 +175,7 @@ static void print_report(const struct report *report)
     print_servers(json_object_get(json, "old_metadata_servers"));
     print_clients("Clients to upgrade", json_object_get(json, "old_clients"),
                   json_object_get(json, "more_old_clients"));
-    print_clients("Mounts to upgrade; they do not enforce ACLs, so they grant no access through one",
+    print_clients("Mounts to upgrade and remount; they do not enforce ACLs, so they grant no access through one",
                   json_object_get(json, "mounts_without_acls"), json_object_get(json, "more_mounts_without_acls"));
     (void)printf("\nThe leader knows only the clients that were active since %s, when it took over.\n",
                  cli_time(cli_number_of(json, "since_ms"), when));

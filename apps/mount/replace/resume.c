@@ -234,19 +234,18 @@ static bool take_descriptors(struct handover *handover)
     return true;
 }
 
+#define REMOUNT_WORDS "remount to get ACLs and extended attributes, which the kernel cannot add to a running mount"
+
 static void report(const struct handover *handover)
 {
     const struct mount_attempt *attempt = &handover->attempt;
     const dfs_duration_ns pause_ns = dfs_time_max(attempt->longest_pause_ns, dfs_real_mono() - attempt->paused_at);
+    const bool has_acls = handover->mount->has_acls;
     struct dfs_why message;
 
-    dfs_why_set(&message, "replaced version %s with " VERSION "; calls paused for %llu ms", handover->old_version,
-                (unsigned long long)(pause_ns / DFS_MILLISECONDS));
-    dfs_log(DFS_LOG_INFO, "replace", "%s", message.text);
-    if (!handover->mount->has_acls)
-        dfs_log(DFS_LOG_WARNING, "replace",
-                "the kernel does not enforce ACLs here, so modes omit what an ACL denies, and extended attributes may "
-                "be unsupported; remount to get both");
+    dfs_why_set(&message, "replaced version %s with " VERSION "; calls paused for %llu ms%s", handover->old_version,
+                (unsigned long long)(pause_ns / DFS_MILLISECONDS), has_acls ? "" : "; " REMOUNT_WORDS);
+    dfs_log(has_acls ? DFS_LOG_INFO : DFS_LOG_WARNING, "replace", "%s", message.text);
     if (handover->options.writeback && !handover->options.has_mode)
         dfs_log(DFS_LOG_WARNING, "replace",
                 "--kernel-batching keeps the private mode, whatever the cluster's mount_mode is; remount to follow it");
