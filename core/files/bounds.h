@@ -17,9 +17,9 @@
       "When a file that is being written sequentially reaches this size in bytes, the mount starts to upload it " \
       "without waiting for the file to be closed.") \
     X(whole, 1048576, 0, \
-      "If a modified file is no larger than this many bytes, the mount uploads the whole file. For larger files, " \
-      "it uploads only the changed ranges. With the feature `extents`, the limit is a 32nd of this. A whole file of " \
-      "at most this size is not spread over several blocks.") \
+      "If a modified file is no larger than a 32nd of this many bytes, the mount uploads the whole file. For " \
+      "larger files, it uploads only the changed ranges. A whole file of at most this size is not spread over " \
+      "several blocks.") \
     X(patches, 8192, 4, \
       "Maximum number of separate ranges in one commit. At half as many, a mount uploads them early.") \
     X(compact, 4194304, 1000, "Maximum number of bytes that a mount rewrites at a time when it compacts a file.") \

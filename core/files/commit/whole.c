@@ -43,7 +43,6 @@ static struct files_plan_input plan_input(const struct files_dirty *dirty)
 {
     const struct dfs_files *files = dirty->files;
     struct files_plan_input input = {.layout = &dirty->layout,
-
                                      .append_from = dirty->edits.append_from,
                                      .size_bytes = dirty->size_bytes,
                                      .most_bytes = files->session.block_bytes};

@@ -150,8 +150,7 @@
       "The cluster has two control hosts, a third has not finished joining or starting, or half of them share a " \
       "machine. It also reports an external etcd with one metadata server, standbys that are still fetching " \
       "restored metadata, and, with three control hosts and ack available, data servers on so few hosts that the " \
-      "loss of one would stop writes. A single control host passes, unless the cluster has had failover and has " \
-      "the feature format8.", \
+      "loss of one would stop writes. A single control host passes, unless the cluster has had failover.", \
       "add a control host: run dfs host token --control, and then dfs join on the new host. To run without " \
       "failover, use dfs config set acknowledged_checks NO_FAILOVER") \
     X(JOURNAL_MEMBERS, \
