@@ -488,7 +488,9 @@ sim_statuses sim_inodes_change(const struct sim_inodes *model, const struct sim_
 
     if (change->is_guest && !is_in_scope(model, change))
         return DENIED;
-    if (exceeds_quota(model, ret_after))
+    if (exceeds_quota(model, ret_after) && change->may_overdraw)
+        statuses |= SIM_STATUS_BIT(DFS_QUOTA_EXCEEDED);
+    else if (exceeds_quota(model, ret_after))
         statuses = both(statuses, SIM_STATUS_BIT(DFS_QUOTA_EXCEEDED));
     follow_access(model, change, ret_after);
     for (uint32_t name = 0; name < SIM_INODES_NAMES; name++) {

@@ -145,6 +145,7 @@ struct sim_inodes_change {
     uint32_t value;
     bool was_unnamed;      /* PUT: the file was created in the directory of `to_name`, and is linked now */
     bool appends;          /* PUT: it is an edit, not a replacement */
+    bool may_overdraw;     /* a mount has accepted its writes, so a full quota need not refuse it */
     bool clones_itself;    /* PUT: the source is the whole file, so descriptors keep following it */
     bool separates;        /* PUT: other names of the file keep their content */
     bool can_read;         /* RESTORE: the guest has just read this version */

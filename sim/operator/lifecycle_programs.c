@@ -558,7 +558,8 @@ static struct sim_inodes_change commit_of(struct sim_lifecycle *life, struct lif
     struct sim_inodes_change change = {.verb = SIM_INODES_EDIT,
                                        .is_guest = program->is_guest,
                                        .name = program->name,
-                                       .descriptor = place_of(life, program)};
+                                       .descriptor = place_of(life, program),
+                                       .may_overdraw = program->is_mount};
 
     if (falls_back(life, program)) {
         change.verb = SIM_INODES_PUT;

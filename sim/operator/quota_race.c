@@ -1,7 +1,8 @@
 /*
  * Three mounts write new files until a quota is full, while the leader may crash. Usage only grows, so a refusal is
  * unjust if the file would fit beside those that were stored or being written before its close returned. A
- * file that could not fit when it was created must fail at its write, because programs ignore close.
+ * file that could not fit when it was created must fail at its write, because programs ignore close. For the same
+ * reason, a write that has succeeded must be stored, unless that would double the quota.
  */
 #include "core/base/mem.h"
 #include "core/base/minmax.h"
@@ -127,9 +128,9 @@ static void closed(struct sim_quota_race *race, struct writer *writer)
 
     if (writer->result.status == DFS_OK && !writer->is_refused) {
         race->stored += writer->bytes;
-        SIM_WITHIN(race->console, race->stored, 0, race->limit);
+        SIM_WITHIN(race->console, race->stored, 0, race->limit + WRITERS * FILE_BYTES_MAX);
     } else {
-        SIM_TRUE(race->console, writer->beside + writer->bytes > race->limit);
+        SIM_TRUE(race->console, writer->beside + writer->bytes > (writer->is_refused ? 1 : 2) * race->limit);
         race->least_refused = dfs_min(race->least_refused, writer->bytes);
     }
     writer->bytes = 0;

@@ -37,7 +37,8 @@ def fill(place: Place, appends: bool) -> None:
     with concurrent.futures.ThreadPoolExecutor() as pool:
         counts = list(pool.map(work, range(len(place.mounts))))
     stored = sum(row["size"] for row in place.cluster.json("ls", place.name("")))
-    expect(sum(counts) == FITTING and stored == FITTING * RECORD, f"{counts} writes succeeded; {stored} bytes")
+    expect(FITTING <= sum(counts) <= 2 * FITTING and stored == sum(counts) * RECORD,
+           f"{counts} writes succeeded; {stored} bytes")
 
 
 def writers_fill_an_account(place: Place) -> None:

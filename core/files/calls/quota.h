@@ -4,7 +4,7 @@
  * The replies to a creation and to a commit tell how large the file may become. If there are quotas, a write asks the
  * metadata server when that figure is old, when any quota has refused this mount since, or when this mount may have
  * used up the room. An overwrite counts only for the account's quota, with its bytes and the version that it leaves in
- * the trash. Other hosts can still use up the room before the commit, which then fails.
+ * the trash. Other hosts can still use up the room before the commit, which may then exceed the quota a little.
  */
 #ifndef DFS_CORE_FILES_CALLS_QUOTA_H
 #define DFS_CORE_FILES_CALLS_QUOTA_H

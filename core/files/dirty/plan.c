@@ -106,9 +106,7 @@ static bool has_old_part(const struct files_plan *plan)
 
 static struct making making_of(const struct files_plan_input *input)
 {
-    return (struct making){.layout = input->layout,
-                           .size_bytes = input->append_from,
-                           .most_bytes = input->most_bytes};
+    return (struct making){.layout = input->layout, .size_bytes = input->append_from, .most_bytes = input->most_bytes};
 }
 
 static void send_appended(struct making *making, const struct files_plan_input *input)

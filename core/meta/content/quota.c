@@ -18,8 +18,9 @@
 /* How many blocks a stream may have placed beyond its quota while no data server has reported them. */
 #define UNREPORTED_MAX 64
 
-/* A compaction stores blocks before it frees others, so it may exceed an account's limit by this share, or by a few
- * batches. It needs a bound: it may free nothing, and the server cannot tell whether it stores the same bytes. */
+/* Two kinds of commit may exceed a limit on bytes by this share, or a small one by more. A compaction stores blocks
+ * before it frees others. A mount has told its programs that their writes succeeded, and another host may have taken
+ * the room since. Both need a bound, because the server cannot verify these reasons. */
 #define HEADROOM_SHARE 4
 #define HEADROOM_BYTES UINT64_C(16000000)
 
@@ -38,6 +39,8 @@ struct change {
     uint64_t pending_bytes;           /* of its other uploads */
     const struct meta_folder *new_in; /* the directory of a new file that is small enough to be queued; or NULL */
     bool is_compaction;
+    bool is_accepted;      /* it has only writes that a mount has reported as done */
+    bool has_headroom;     /* `decide` is trying that */
     bool is_optional;      /* any compaction; the trash does not yield to it */
     meta_total left_bytes; /* set by `decide`: what the tightest quota has left after the change */
 };
@@ -206,24 +209,25 @@ static struct meta_account *account_of(const struct dfs_meta *meta, const struct
     return meta_accounts_take(&meta->ns->accounts, peer->claims.subject, strlen(peer->claims.subject));
 }
 
-static struct meta_limits with_overdraft(const struct change *change, struct meta_limits limits)
+static struct meta_limits limits_for(const struct change *change, struct meta_limits limits, bool has_headroom)
 {
-    return meta_queue_limits(change->meta, change->new_in, limits);
+    const uint64_t headroom_bytes = dfs_max(limits.bytes / HEADROOM_SHARE, dfs_min(limits.bytes, HEADROOM_BYTES));
+
+    limits = meta_queue_limits(change->meta, change->new_in, limits);
+    if (has_headroom && limits.bytes != META_UNLIMITED)
+        limits.bytes += dfs_min(headroom_bytes, META_UNLIMITED - 1 - limits.bytes);
+    return limits;
 }
 
 static enum excess excess_in(struct change *change, const struct effect *effect)
 {
     return excess_of(change, effect->folder->usage, effect->more,
-                     with_overdraft(change, meta_folder_limits(effect->folder)));
+                     limits_for(change, meta_folder_limits(effect->folder), change->has_headroom));
 }
 
 static struct meta_limits account_limits(const struct change *change, const struct meta_account *account)
 {
-    struct meta_limits limits = with_overdraft(change, account->limits);
-
-    if (change->is_compaction && limits.bytes != META_UNLIMITED)
-        limits.bytes += dfs_max(limits.bytes / HEADROOM_SHARE, dfs_min(limits.bytes, HEADROOM_BYTES));
-    return limits;
+    return limits_for(change, account->limits, change->has_headroom || change->is_compaction);
 }
 
 static bool exceeds_directory(struct change *change)
@@ -242,6 +246,14 @@ static bool awaits_trash(const struct change *change, const struct meta_account 
     return !change->is_optional && meta_shortage_of_quota(change->meta, account, of_files,
                                                           of_files ? (meta_total)used.files - account->limits.files
                                                                    : used.bytes - account->limits.bytes);
+}
+
+static bool fits_headroom(struct change *change, const struct meta_account *account, struct meta_usage used)
+{
+    change->has_headroom = true;
+    change->left_bytes = META_UNLIMITED;
+    return excess_of(change, used, change->charged, account_limits(change, account)) == EXCESS_NONE &&
+           !exceeds_directory(change);
 }
 
 /* Frees the effects. */
@@ -264,6 +276,8 @@ static enum dfs_status decide(struct change *change, const char **ret_words)
         folder = change->effects[i].folder;
         excess = excess_in(change, &change->effects[i]);
     }
+    const bool overdraws = excess == EXCESS_BYTES && change->is_accepted && fits_headroom(change, account, used);
+
     dfs_free(change->effects);
     if (excess == EXCESS_NONE)
         return DFS_OK;
@@ -273,6 +287,8 @@ static enum dfs_status decide(struct change *change, const char **ret_words)
         *ret_words = meta_shortage_wait_words(change->meta);
         return DFS_UNAVAILABLE;
     }
+    if (overdraws)
+        return DFS_OK;
     const struct dfs_w_quota quota =
         folder != NULL ? meta_quota_of_folder(change->meta, folder, path) : meta_quota_of_account(account);
 
@@ -388,10 +404,18 @@ static bool has_moved(const struct meta_namespace *ns, const struct meta_upload 
            memchr(place.name, '/', place.name_bytes) != NULL;
 }
 
+static bool is_from_mount(const struct dfs_meta *meta, const struct meta_upload *upload)
+{
+    const struct meta_session *session = meta_sessions_find(meta->sessions, upload->session);
+
+    return session != NULL && session->is_mount && !upload->is_compaction;
+}
+
 /* Whatever kind of commit follows, the file will be at least as long as the uploaded bytes. */
 static enum dfs_status decide_early(struct change *change, const struct meta_upload *upload, const char **ret_words)
 {
     change->is_compaction = change->is_optional = upload->is_compaction;
+    change->is_accepted = is_from_mount(change->meta, upload);
     change->charged.bytes = upload->pending_bytes;
     if (upload->account->limits.bytes != META_UNLIMITED)
         change->pending_bytes = meta_account_pending(change->meta, upload->account) - upload->pending_bytes;
@@ -502,9 +526,13 @@ enum dfs_status meta_quota_commit(struct dfs_meta *meta, const struct meta_uploa
                             .is_compaction = frees,
                             .is_optional = commit->body->edit.kind == DFS_EDIT_COMPACT};
     const struct meta_account *account = account_of(meta, commit->peer);
+    const uint64_t previous_bytes = commit->previous != NULL ? commit->previous->size_bytes : 0;
 
     for (uint32_t i = 0; i < commit->composition->own; i++)
         change.charged.bytes += meta_upload_plain_bytes(upload, upload->placed[i].length_bytes);
+    /* A truncation or a clone adds more than it uploads, and its program waits for the result. */
+    change.is_accepted = is_from_mount(meta, upload) && !change.is_optional &&
+                         commit->composition->size_bytes <= previous_bytes + change.charged.bytes;
     if (!meta_edit_is_hidden(&commit->body->edit))
         change.charged.files = !hides_previous || meta_version_account(meta->ns, commit->previous) != account;
     if (upload->consumed.count > 0)

@@ -1,8 +1,8 @@
 /*
  * quota.h - decides whether a change fits the quotas, in the step that appends it.
  *
- * A change is refused only if it raises a sum and leaves it above its limit, which is somewhat higher for a compaction
- * and for what write-behind has queued (sessions/queue_room.h).
+ * A change is refused only if it raises a sum and leaves it above its limit, which is somewhat higher for a compaction,
+ * for writes that a mount has accepted, and for what write-behind has queued (sessions/queue_room.h).
  * The functions return OK, or QUOTA_EXCEEDED with an explanation in the scratch arena. They return UNAVAILABLE
  * while the account's trash is making room (shortage.h).
  */

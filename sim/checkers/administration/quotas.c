@@ -1,12 +1,14 @@
 /*
  * quotas: the usage of each directory and account equals a recount from versions and blocks, on standbys too. No
- * step of the leader raises a usage above its limit.
+ * step of the leader raises a usage above its limit, except that a mount's commit may use a bounded headroom.
  *
  * The operator reports excess and unjust refusals under this name (sim/operator/quotas.h).
  */
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
 #include "core/meta/server/server.h"
 #include "core/meta/state/blockmap.h"
+#include "core/meta/state/sessions.h"
 #include "sim/checkers/checkers.h"
 #include "sim/history/history.h"
 #include "sim/world/exemptions.h"
@@ -20,6 +22,7 @@ struct sample {
     uint64_t key; /* the number of a directory, or the key of an account */
     struct meta_usage usage;
     struct meta_limits limits;
+    uint64_t overdrawn_bytes; /* the limit for a compaction or a mount's commit */
 };
 
 struct samples {
@@ -124,21 +127,27 @@ static void add_sample(struct samples *samples, struct sample sample)
     samples->at[samples->count++] = sample;
 }
 
+static uint64_t overdrawn(struct meta_limits limits)
+{
+    return limits.bytes > UINT64_MAX / 2 ? UINT64_MAX : 2 * limits.bytes;
+}
+
 static struct samples samples_of(const struct meta_namespace *ns)
 {
     struct samples samples = {.count = 0};
 
     for (const struct meta_folder *folder = meta_folders_limited_from(&ns->folders, 0); folder != NULL;
          folder = meta_folders_limited_from(&ns->folders, folder->number + 1))
-        add_sample(&samples, (struct sample){folder->number, folder->usage, meta_folder_limits(folder)});
+        add_sample(&samples, (struct sample){folder->number, folder->usage, meta_folder_limits(folder),
+                                             overdrawn(meta_folder_limits(folder))});
     for (const struct meta_account *account = meta_accounts_from(&ns->accounts, 0); account != NULL;
          account = meta_account_next(account)) {
         struct meta_limits limits = account->limits;
 
         /* A compaction stores data before it frees any. */
-        limits.bytes = limits.bytes > UINT64_MAX / 2 ? UINT64_MAX : 2 * limits.bytes;
+        limits.bytes = overdrawn(limits);
         if (meta_is_limited(account->limits))
-            add_sample(&samples, (struct sample){account->key, account->usage, limits});
+            add_sample(&samples, (struct sample){account->key, account->usage, limits, limits.bytes});
     }
     return samples;
 }
@@ -226,16 +235,29 @@ static bool hides_object(const struct sim_change *change)
            request->versions.added != 0;
 }
 
+static bool is_commit_of_mount(const struct dfs_meta *meta, const struct sim_tree_request *request)
+{
+    const struct meta_session *session = meta_sessions_find(meta->sessions, request->session);
+
+    return request->verb == SIM_TREE_EDIT && session != NULL && session->is_mount;
+}
+
 /* The delete marker of an existing object may exceed any quota, and a revived file that of its account. */
 static void on_changed(struct sim_run *run, void *arg, const struct sim_change *change)
 {
     struct state *state = arg;
 
-    for (size_t i = 0; i < state->before.count && hides_object(change); i++)
-        state->before.at[i].usage.files++;
-    if (!change->request.revives)
+    if (state->before.count == 0)
         return;
     const struct dfs_meta *meta = sim_host_machine(sim_cluster_meta_host(run->cluster));
+
+    for (struct sample *sample = state->before.at; sample < state->before.at + state->before.count; sample++) {
+        sample->usage.files += hides_object(change);
+        if (is_commit_of_mount(meta, &change->request))
+            sample->limits.bytes = dfs_max(sample->limits.bytes, sample->overdrawn_bytes);
+    }
+    if (!change->request.revives)
+        return;
     const struct meta_account *account =
         meta_version_account(meta->ns, meta_namespace_file(meta->ns, &change->request.operation));
 
