@@ -86,7 +86,7 @@ static const struct dfs_option list[] = {
                          "let the kernel batch small writes; safe only if hosts never use the same file at once;\n"
                          "ignored in the posix mode"},
     [TIMED_COMMIT] = {"timed-commit", 0, "appends|all",
-                      "which writes become visible to other hosts within 5 s\n"
+                      "in the private mode: which writes other hosts see within 5 s\n"
                       "even if the file stays open; default: appends"},
     [WRITE_BEHIND] = {"write-behind", 0, NULL,
                       "in bursts, do not wait for the servers when small files are created, renamed or\n"

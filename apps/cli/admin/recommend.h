@@ -9,7 +9,7 @@
 /* The option --recommended of the commands that create a cluster. */
 #define CLI_OPTION_RECOMMENDED \
     { \
-        "recommended", 0, NULL, "store the safe defaults in a new cluster, so that meta.json cannot change them" \
+        "recommended", 0, NULL, "pin the defaults of a new cluster, so that meta.json cannot change them" \
     }
 
 /* Runs dfs config recommend. Returns the exit code. */
