@@ -38,6 +38,7 @@ static void each_writer_pays_for_its_own_blocks(void **state)
     assert_int_equal(usage_of(&one).files, 0);
     assert_int_equal(usage_of(&one).bytes, MOUNT_BLOCK_BYTES);
     assert_int_equal(usage_of(&two).bytes, MOUNT_BLOCK_BYTES);
+    assert_ok(mount_edit(&one, entry, DFS_EDIT_APPEND)); /* it uses up the headroom */
     assert_status(mount_edit(&one, entry, DFS_EDIT_APPEND), DFS_QUOTA_EXCEEDED);
 }
 
@@ -49,6 +50,7 @@ static void a_spill_counts_only_for_the_bytes_of_its_account(void **state)
     assert_int_equal(usage_of(&one).bytes, MOUNT_BLOCK_BYTES);
     assert_int_equal(usage_of(&one).files + usage_of(&one).trash_bytes, 0);
     assert_ok(mount_edit(&one, entry, DFS_EDIT_REPLACE));
+    assert_ok(mount_edit(&one, entry, DFS_EDIT_APPEND)); /* it uses up the headroom */
     assert_status(mount_edit(&one, entry, DFS_EDIT_APPEND), DFS_QUOTA_EXCEEDED);
 }
 
