@@ -59,11 +59,11 @@ static void fault_end(void *arg, struct sim_world *world)
 {
     struct sim_lifecycle *life = arg;
 
-    if (life->fault == LIFE_CRASH)
+    if (life->fault == LIFE_CRASH && !sim_host_is_up(life->victim)) /* a late fault of the scenario may start it */
         sim_host_restart(life->victim);
-    else if (life->fault == LIFE_PAUSE)
+    if (life->fault == LIFE_PAUSE)
         sim_host_resume(life->victim);
-    else
+    if (life->fault == LIFE_PARTITION)
         (void)sim_partition_heal(world, life->partition);
     sim_nemesis_note_fault(life->run->nemesis, life->victim, false);
     life->victim = NULL;

@@ -235,11 +235,12 @@ static bool hides_object(const struct sim_change *change)
            request->versions.added != 0;
 }
 
-static bool is_commit_of_mount(const struct dfs_meta *meta, const struct sim_tree_request *request)
+/* Every edit has a session, but the history lacks it for an upload that began under another leader. */
+static bool may_be_from_mount(const struct dfs_meta *meta, const struct sim_tree_request *request)
 {
     const struct meta_session *session = meta_sessions_find(meta->sessions, request->session);
 
-    return request->verb == SIM_TREE_EDIT && session != NULL && session->is_mount;
+    return request->verb == SIM_TREE_EDIT && (request->session == 0 || (session != NULL && session->is_mount));
 }
 
 /* The delete marker of an existing object may exceed any quota, and a revived file that of its account. */
@@ -253,7 +254,7 @@ static void on_changed(struct sim_run *run, void *arg, const struct sim_change *
 
     for (struct sample *sample = state->before.at; sample < state->before.at + state->before.count; sample++) {
         sample->usage.files += hides_object(change);
-        if (is_commit_of_mount(meta, &change->request))
+        if (may_be_from_mount(meta, &change->request))
             sample->limits.bytes = dfs_max(sample->limits.bytes, sample->overdrawn_bytes);
     }
     if (!change->request.revives)
