@@ -270,6 +270,9 @@ static void take_replication(struct client_put *put, const struct dfs_m_put_plan
     put->receipts_needed = m->ack == DFS_ACK_ALL ? m->copies_wanted : m->copies_wanted / 2u + 1;
 }
 
+/* Each further attempt follows a commit that found no outcome. By this one, such a commit was sent after the first. */
+#define REFUSALS_OF_A_LOST_UPLOAD 3
+
 /* Also the answer to a keepalive: metadata has heard of the upload. */
 static void resume_answered(struct client_request *request, const struct dfs_incoming *in)
 {
@@ -285,7 +288,8 @@ static void resume_answered(struct client_request *request, const struct dfs_inc
             return;
         }
         /* A commit whose answer was lost may have stored the file. Then there is no upload, and the next commit is told so. */
-        if (answer.status == DFS_UPLOAD_LOST && put->phase == CLIENT_PUT_COMMITTING && put->commits_sent > 0) {
+        if (answer.status == DFS_UPLOAD_LOST && put->phase == CLIENT_PUT_COMMITTING && put->commits_sent > 0 &&
+            ++put->resumes_refused < REFUSALS_OF_A_LOST_UPLOAD) {
             DFS_MARK(&put->client->env, CLIENT_STREAM_MAY_BE_STORED);
             return;
         }
@@ -304,6 +308,7 @@ static void resume_answered(struct client_request *request, const struct dfs_inc
         return;
     }
     DFS_MARK(&put->client->env, CLIENT_STREAM_RESUMED);
+    put->resumes_refused = 0;
     put->epoch = m->epoch;
     put->lease_ns = m->lease_ns;
     take_replication(put, m);

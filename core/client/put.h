@@ -122,12 +122,13 @@ struct client_put {
 
     /* The commit */
     struct client_request commit;
-    size_t committed;      /* pages that metadata has taken */
-    uint32_t commits_sent; /* last pages, for the present receipts */
-    bool was_unanswered;   /* a commit of an earlier try; only a live session keeps the proof that it was applied */
-    bool is_refused;       /* metadata has answered that it has not committed the file, and will not */
-    uint32_t commit_tries; /* that found blocks lost */
-    uint32_t commit_waits; /* that metadata could not take just now */
+    size_t committed;         /* pages that metadata has taken */
+    uint32_t commits_sent;    /* last pages, for the present receipts */
+    uint32_t resumes_refused; /* in a row */
+    bool was_unanswered;      /* a commit of an earlier try; only a live session keeps the proof that it was applied */
+    bool is_refused;          /* metadata has answered that it has not committed the file, and will not */
+    uint32_t commit_tries;    /* that found blocks lost */
+    uint32_t commit_waits;    /* that metadata could not take just now */
     uint32_t digest;
 
     /* The lease: metadata drops an upload that it has not heard of for this time. */
