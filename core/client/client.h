@@ -137,7 +137,7 @@ struct dfs_client_put {
     bool fills_reservation;
     bool is_awaited; /* a program waits for this edit, so a small one uses a spare plan (spares.h) */
     /* The source holds only the bytes of these patches, DFS_PATCHES_MAX at most; copied. `edit` describes the rest, and
-     * its least_bytes alone make a sparse file. REFUSED, before the source is read: the cluster lacks the feature. */
+     * its least_bytes alone make a sparse file. */
     bool is_patch;
     const struct dfs_w_patch *patches;
     uint32_t patches_count;

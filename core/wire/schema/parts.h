@@ -168,7 +168,7 @@ enum dfs_patch_source {
     DFS_PATCH_LAST = DFS_PATCH_CLONE
 };
 /* Which ranges EXTENTS lists: all but holes, those that were stored without a sync, or those worth compacting.
- * BUSY, which needs the feature packs, lists those worth compacting while the file is still being written. */
+ * BUSY lists those worth compacting while the file is still being written. */
 enum dfs_spans {
     DFS_SPANS_DATA,
     DFS_SPANS_UNSYNCED,
