@@ -294,6 +294,18 @@ static bool has_reason(const struct sim_s3_request *request)
     }
 }
 
+/* The site and the vault send without waiting for earlier responses, so they can exceed any limit. */
+static bool has_crowded_gateway(const struct sim_s3 *s3)
+{
+    const struct sim_cluster *cluster = s3->run->cluster;
+
+    for (uint32_t i = 0; i < cluster->options.gateways; i++) {
+        if (sim_gateway_most_open(&cluster->gateways[i]) > (uint64_t)s3->words->exchanges)
+            return true;
+    }
+    return false;
+}
+
 bool sim_s3_is_quiet(const struct sim_s3 *s3)
 {
     const struct sim_s3_words *words = s3->words;
@@ -301,7 +313,7 @@ bool sim_s3_is_quiet(const struct sim_s3 *s3)
     return !s3->is_overloaded && !sim_s3_has_fault(s3, SIM_FAULT_COUNT) && s3->run->scenario->network.loss_ppb == 0 &&
            s3->run->scenario->between_sites.loss_ppb == 0 && words->exchanges >= ROOMY_EXCHANGES &&
            words->accounts >= ROOMY_ACCOUNTS + (s3->site != NULL ? SITE_ACCOUNTS : 0) &&
-           words->spare_buffer_bytes >= ROOMY_BUFFER_BYTES;
+           words->spare_buffer_bytes >= ROOMY_BUFFER_BYTES && !has_crowded_gateway(s3);
 }
 
 /* Memory that is reserved for bytes which a slow sender has yet to send is missing for other uploads. */

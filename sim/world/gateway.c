@@ -8,10 +8,11 @@
 #include <string.h>
 
 #define KEY(name, grants, id) \
-    { \
-        .user = (name), .password = "password-" name, .scope = (grants), .key = id, \
-        .secret = "secret/of+" id "-0123456789" \
-    }
+    {.user = (name), \
+     .password = "password-" name, \
+     .scope = (grants), \
+     .key = id, \
+     .secret = "secret/of+" id "-0123456789"}
 
 const struct dfs_auth_user sim_access_keys[SIM_KEY_COUNT] = {
     [SIM_KEY_OWNER] = KEY("s3-owner", "rwa:/", "DFSOWNER000000000001"),
@@ -29,6 +30,7 @@ struct sim_gateway {
     struct dfs_list exchanges;
     struct dfs_list due;
     uint64_t ids;
+    uint64_t open, most_open;      /* exchanges */
     const struct dfs_event *event; /* of the present step */
     dfs_time_ns deadline;
 };
@@ -55,6 +57,11 @@ const struct sim_exchange *sim_gateway_oldest(const struct sim_node *node)
     return dfs_list_empty(all) ? NULL : dfs_container_of_const(all->next, struct sim_exchange, own.link);
 }
 
+uint64_t sim_gateway_most_open(const struct sim_node *node)
+{
+    return node->gateway->most_open;
+}
+
 static void command(struct sim_gateway *gateway, uint64_t id, enum dfs_s3_command code, const void *argument)
 {
     const struct dfs_event event = {.kind = DFS_EV_COMMAND,
@@ -69,6 +76,7 @@ static void command(struct sim_gateway *gateway, uint64_t id, enum dfs_s3_comman
 
 static void end(struct sim_exchange *exchange)
 {
+    exchange->own.gateway->open--;
     dfs_list_remove(&exchange->own.link);
     dfs_list_remove(&exchange->own.of_due);
     exchange->ended(exchange);
@@ -239,6 +247,8 @@ void sim_gateway_send(struct sim_node *node, struct sim_exchange *exchange)
     exchange->own.id = ++node->gateway->ids;
     dfs_list_init(&exchange->own.of_due);
     dfs_list_push(&node->gateway->exchanges, &exchange->own.link);
+    node->gateway->open++;
+    node->gateway->most_open = dfs_max(node->gateway->most_open, node->gateway->open);
     wake(exchange, NULL);
 }
 

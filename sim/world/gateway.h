@@ -83,4 +83,7 @@ void sim_gateway_down(struct sim_node *node);
 /* The oldest exchange that has not ended, or NULL. */
 const struct sim_exchange *sim_gateway_oldest(const struct sim_node *node);
 
+/* The most exchanges that the host's clients have had open at once. */
+uint64_t sim_gateway_most_open(const struct sim_node *node);
+
 #endif
