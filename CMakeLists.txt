@@ -64,6 +64,9 @@ add_library(dfs_outside INTERFACE)
 target_link_libraries(dfs_outside INTERFACE dfs_common)
 target_compile_definitions(dfs_outside INTERFACE _GNU_SOURCE DFS_VERSION="${PROJECT_VERSION}")
 
+# Programs share archives. Without this, dfs would load the HTTP server's ten libraries, and use none of them.
+add_link_options(-Wl,--as-needed)
+
 # Hardening, as Debian's dpkg-buildflags asks for it. Sanitizers bring their own checks, and _FORTIFY_SOURCE hides calls
 # from them.
 if(NOT DFS_SANITIZE AND NOT DFS_FUZZ AND NOT DFS_COUNT_COPIES AND NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
