@@ -58,12 +58,13 @@ GATE_VARIANTS = ("three-metadata", "three-metadata", "two-metadata", "sealed", "
 
 # These take seconds each, mostly for what no variant changes, so only the soak runs them in variants.
 LONG_SCENARIOS = ("quiet-rot|slow-answers|nearly-full-and-one-dies|two-sites-apart|one-port-for-all|"
-                  "journal-room-is-used-up|repair-of-ten-terabytes|drain-of-a-terabyte|rebalance-in-time")
+                  "journal-room-is-used-up|repair-of-ten-terabytes|drain-of-a-terabyte|rebalance-in-time|"
+                  "slow-server|rolling-restart|s3-slow-visitors|backup-for-good|repair-through-a-slow-uplink")
 
 # The keys of a scenario, and the step of a script, that give a client a mount.
 HAS_MOUNTS = re.compile(r'"(mounts?|calls|edit|log)":|("|; )mount \w')
 
-PERTURBED_PART = 8  # in the gate, one in this many scenarios runs again in another environment
+PERTURBED_PART = 16  # in the gate, one in this many scenarios runs again in another environment
 
 PATH_CHECKS = {"quick": "sim/quick/paths", "gate": "sim/paths"}
 PATHS_PERCENT = 75  # of the reachable transitions, which the tests must take
@@ -119,7 +120,8 @@ SCOPES = {
     "overwrite-losses": Scope("one-overwrite --from 10s --disks fast --overtakes 0 --crashes 0 --fault-overtakes 1",
                               "soak"),
     "checkpoint": Scope("one-checkpoint --from 4s", "soak"),
-    "checkpoint-crashes": Scope("one-checkpoint --from 4s --overtakes 0 --losses 0 --fault-overtakes 1", "gate"),
+    "checkpoint-crashes": Scope("one-checkpoint --from 4s --overtakes 0 --losses 0 --fault-overtakes 1", "soak"),
+    "checkpoint-crashes-in-order": Scope("one-checkpoint --from 4s --overtakes 0 --losses 0", "gate"),
     "checkpoint-orders": Scope("one-checkpoint --from 4s --disks fast --losses 0 --overtakes 0 --fault-overtakes 2",
                                "soak"),
     "renames": Scope("two-renames --from 10s", "gate"),

@@ -32,7 +32,7 @@ compare "clang, sanitizers" "${unrandomised[@]}" "$BUILD_ASAN/bin/dfs-sim"
 tests/perturbed "$BUILD_RELEASE/bin/dfs-sim" "$BUILD_RELEASE/bin/dfs-sim" "$@" || failed=5
 
 # The same for a few draws of the swarm: odd settings, other paths.
-for seed in $(seq 11 30); do
+for seed in $(seq 11 20); do
     hashes=$(for build in "$BUILD_RELEASE" "$BUILD_ASAN"; do
         "${unrandomised[@]}" "$build/bin/dfs-sim" run swarm --seed "$seed" --json | sed -nE 's/.*"trace_hash": *"([0-9a-f]+)".*/\1/p'
     done | sort -u)

@@ -286,7 +286,6 @@ def test_failover_right_after_joining() -> None:
         expect("before" in site.client("ls"), h2.log("meta"))
 
 
-@harness.tier("gate")
 def test_full_etcd_and_revoked_certificates() -> None:
     """h2's connections come from 127.0.0.1, which is not the address in its certificate."""
     with Site() as site:
@@ -671,7 +670,6 @@ def test_removal_warns_of_lost_account_changes() -> None:
         expect(b"no running host has the latest account changes" in said, f"no warning: {said!r}")
 
 
-@harness.tier("gate")
 def test_handover_of_the_primary_auth_server() -> None:
     with Site() as site:
         h1 = site.start()

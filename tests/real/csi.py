@@ -135,6 +135,7 @@ def test_permanent_failures():
                "the error for a static volume has no advice")
 
 
+@harness.tier("soak")
 def test_killed_after_each_step():
     def call(method, **fields):
         with driver(cluster, "controller", "--crash-after", step, name="doomed") as doomed:

@@ -33,7 +33,7 @@ from s3_harness import S3Cluster, quote
 from stream import await_roles
 
 COVERS = ["net_real/net_read.c", "net_real/net_write.c", "core/meta/server/*", "core/client/session.*"]
-TIER = "gate"
+TIER = "soak"
 
 FULL = Size(tree_names=50_000, flat_names=50_000, wide_directories=32, wide_names=1000, big_bytes=5 << 30)
 TENTH = Size(tree_names=5000, flat_names=5000, wide_directories=32, wide_names=100, big_bytes=512 << 20, tree_stride=10)

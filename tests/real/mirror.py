@@ -470,6 +470,7 @@ def test_protected_copies_exceed_a_directorys_limit() -> None:
     keep_many_copies("rwa:/", 1030)
 
 
+@harness.tier("soak")
 def test_limit_of_copies() -> None:
     """Copies do not count as the account's snapshots, and options that need too many are named at once."""
     with new_cluster() as cluster:

@@ -31,7 +31,7 @@ from trace_reference import COMMANDS, READS, Mode, Reference, Step, is_error
 
 COVERS = ["apps/mount/*", "core/files/*", "core/meta/admit/*", "core/meta/content/*",
           "core/meta/sessions/*", "core/meta/tree/*", "tests/real/trace_*", "tests/real/traces/*"]
-TIER = "gate"
+TIER = "soak"
 
 HOSTS = 3
 SAVED = os.path.join(os.path.dirname(os.path.abspath(__file__)), "traces", "*.jsonl")

@@ -200,6 +200,7 @@ def at_each_step(cluster: Cluster, words: tuple[str, ...], change: Callable[[], 
     return codes
 
 
+@harness.tier("soak")
 def test_renamed_directory() -> None:
     with Cluster(data=1, config=PATIENT) as cluster:
         def rename() -> None:

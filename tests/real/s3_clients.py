@@ -154,6 +154,7 @@ def test_restic():
     each_scheme(check, "restic")
 
 
+@harness.tier("soak")
 def test_restic_survives_failures():
     """A gateway, a data server and the leader are killed, each while the backup is storing packs."""
     for name in ("restic", "etcd"):

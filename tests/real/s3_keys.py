@@ -60,6 +60,7 @@ def test_both_forms_name_one_object():
         client.request("PUT", path_of("\n" * 300)).expect(400, "KeyTooLongError")
 
 
+@harness.tier("soak")
 def test_listings_are_sorted_by_what_they_show():
     dice = random.Random(1)
 

@@ -87,6 +87,7 @@ def expect_error(code, words, *command, env=None):
     expect(got == code and words in (out + err).decode(), f"{command}: exit {got}: {out + err}")
 
 
+@harness.tier("soak")
 def test_mounted():
     _, output = execute(0, faults(10_000), f'"$TESTS/mounted/run.py" "$DFS_MOUNT" --without {" ".join(SLOW_CHECKS)}')
     expect(output.count(" ok\n") >= 25, output)

@@ -65,6 +65,7 @@ def read_seconds(cluster: Cluster, name: str, content: bytearray) -> float:
         return time.monotonic() - started
 
 
+@harness.tier("soak")
 def test_random_writes() -> None:
     draws = random.Random(1)
     content = bytearray()

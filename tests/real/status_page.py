@@ -165,6 +165,7 @@ def test_in_a_browser() -> None:
         wait_for_text(page, "stale", "out of date")
 
 
+@harness.tier("soak")
 def test_standby() -> None:
     if not etcd_rig.is_installed():
         raise harness.Skipped("etcd is not installed")

@@ -243,7 +243,7 @@ static void a_clone_can_be_cancelled_at_any_step(void **state)
     assert_stored(bob, "b", models->bytes + 1, FILE_BYTES - 2);
 }
 
-/* Tier: gate. */
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

@@ -263,7 +263,7 @@ static void the_write_that_exceeds_the_extent_limit_fails_and_earlier_ones_are_k
     files_rig_close(&r);
 }
 
-/* Tier: gate. */
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

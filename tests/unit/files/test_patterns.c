@@ -333,7 +333,7 @@ static void tiny_extents_fit_into_the_configured_memory(void **state)
     }
 }
 
-/* Tier: gate. */
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(traffic_is_bounded_by_what_a_pattern_needs),

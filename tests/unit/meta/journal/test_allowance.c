@@ -154,7 +154,7 @@ static void a_server_keeps_up_with_a_leader_that_has_less_room(void **state)
     crig_close(&r.c);
 }
 
-/* Tier: quick. */
+/* Tier: quick; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

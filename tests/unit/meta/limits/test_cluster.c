@@ -236,7 +236,7 @@ static void a_block_may_be_reported_by_every_server(void **state)
 
 #define test_wide(name) cmocka_unit_test_setup_teardown(name, set_up_wide, tear_down)
 
-/* Tier: gate. */
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

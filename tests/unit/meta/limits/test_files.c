@@ -380,7 +380,7 @@ static void a_commit_is_refused_when_no_block_numbers_are_left(void **state)
     assert_status(added, DFS_NO_SPACE);
 }
 
-/* Tier: gate. */
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

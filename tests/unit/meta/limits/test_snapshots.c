@@ -245,7 +245,7 @@ static void a_numbered_name_ends_between_characters(void **state)
 
 #define snapshot_test(name) cmocka_unit_test_setup_teardown(name, set_up_snapshots, tear_down)
 
-/* Tier: gate. */
+/* Tier: gate; with sanitizers: soak. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {
