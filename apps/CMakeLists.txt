@@ -12,17 +12,6 @@ dfs_optimize_less(dfs_apps_common)
 set_source_files_properties(common/release.c PROPERTIES COMPILE_DEFINITIONS
   "PROJECT_MAJOR=${PROJECT_VERSION_MAJOR};PROJECT_MINOR=${PROJECT_VERSION_MINOR};PROJECT_PATCH=${PROJECT_VERSION_PATCH}")
 
-# The status page is embedded: page.js becomes dfs_page_js.
-foreach(type html css js)
-  set(file ${CMAKE_CURRENT_SOURCE_DIR}/common/status/page.${type})
-  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${file})
-  file(READ ${file} bytes HEX)
-  string(REGEX REPLACE "(..)" "0x\\1," bytes "${bytes}")
-  file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/page_${type}.c
-       CONTENT "#include \"apps/common/status/page.h\"\n\nconst char dfs_page_@type@[] = {@bytes@0};\n" @ONLY)
-  target_sources(dfs_apps_common PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/page_${type}.c)
-endforeach()
-
 # A program of the package PACKAGE, installed in FOLDER. ABOUT is the first line of its manual page, which the program itself makes.
 function(dfs_program name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "PACKAGE;ABOUT;FOLDER" "SOURCES")

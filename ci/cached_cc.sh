@@ -12,6 +12,7 @@ for word; do
         export CCACHE_DEPEND=1 CCACHE_NAMESPACE=precompiled
         [ "${word##*.}" = gch ] || set -- "$@" -Xclang -fno-pch-timestamp
         ;;
+    "-c "*/embedded.c) exec "$@" ;; # ccache 4.7 would not notice a change of the files that it names in #embed
     esac
     previous=$word
 done

@@ -22,24 +22,6 @@ foreach(function dfs_jws_verify dfs_jwt_key_is_public_p256 # see world/memo.c
   target_link_options(dfs_sim_lib INTERFACE LINKER:--wrap=${function},--undefined=__wrap_${function})
 endforeach()
 
-# Files that become bytes of the program: report/dissector.lua is sim_dissector_lua, declared in the header of the second name, in the same folder.
-foreach(pair report/dissector.lua:pcap report/page.html:html report/page.css:html report/page.js:html report/spacetime.js:html
-    report/result.schema.json:report report/coverage.html:coverage_page report/state_diagram.js:coverage_page
-    scenario/first.json:reference)
-  string(REPLACE ":" ";" pair ${pair})
-  list(GET pair 0 file)
-  cmake_path(GET file FILENAME name)
-  cmake_path(GET file PARENT_PATH folder)
-  list(GET pair 1 header)
-  string(REPLACE "." "_" symbol ${name})
-  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${file})
-  file(READ ${CMAKE_CURRENT_SOURCE_DIR}/${file} bytes HEX)
-  string(REGEX REPLACE "(..)" "0x\\1," bytes "${bytes}")
-  file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/${symbol}.c
-       CONTENT "#include \"sim/@folder@/@header@.h\"\n\nconst char sim_@symbol@[] = {@bytes@0};\n" @ONLY)
-  target_sources(dfs_sim_lib PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/${symbol}.c)
-endforeach()
-
 file(GLOB main CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/main.c)
 if(main)
   add_executable(dfs-sim ${main})

@@ -10,7 +10,7 @@
 
 #include "sim/run/run.h"
 
-/* The build makes these from sim/report/page.html and the files beside it. */
+/* The contents of sim/report/page.html and the files beside it. */
 extern const char sim_page_html[];
 extern const char sim_page_css[];
 extern const char sim_page_js[];

@@ -27,7 +27,7 @@ struct sim_pcap;
 struct sim_pcap *sim_pcap_attach(struct sim_run *run, FILE *file);
 void sim_pcap_free(struct sim_pcap *pcap);
 
-/* The build makes this from sim/report/dissector.lua. */
+/* The contents of sim/report/dissector.lua. */
 extern const char sim_dissector_lua[];
 
 /* Prints the Lua dissector: tables made from the schema, then the code that reads them. */

@@ -11,7 +11,7 @@ extern const struct dfs_http_site dfs_status_site;
 /* Names the file beside which the control agent leaves its findings. The name must outlive the site. */
 void dfs_status_site_configure(const char *config_file);
 
-/* The build embeds the files of these names. */
+/* The contents of the files of these names. */
 extern const char dfs_page_html[];
 extern const char dfs_page_css[];
 extern const char dfs_page_js[];
