@@ -16,7 +16,7 @@ static inline struct sim_endpoint *sim_pipe_end(struct sim_pipe *pipe)
 
 static inline struct sim_conn *sim_endpoint_conn(struct sim_endpoint *end)
 {
-    return dfs_container_of(end - end->side, struct sim_conn, end);
+    return dfs_container_of(end - end->side, struct sim_conn, end[0]);
 }
 
 static inline struct sim_endpoint *sim_endpoint_other(struct sim_endpoint *end)

@@ -11,9 +11,12 @@ struct dfs_list {
     struct dfs_list *prev;
 };
 
-#define dfs_container_of(pointer, type, member) ((type *)(void *)((char *)(pointer)-offsetof(type, member)))
+/* The struct that has `*pointer` as its `member`. A pointer to another type than the member's does not compile. */
+#define dfs_container_of(pointer, type, member) \
+    ((type *)(void *)((char *)(typeof(((type *)0)->member) *){pointer} - offsetof(type, member)))
 #define dfs_container_of_const(pointer, type, member) \
-    ((const type *)(const void *)((const char *)(pointer)-offsetof(type, member)))
+    ((const type *)(const void *)((const char *)(typeof(((const type *)0)->member) *){pointer} - \
+                                  offsetof(type, member)))
 
 static inline void dfs_list_init(struct dfs_list *list)
 {

@@ -31,7 +31,7 @@ static uint64_t key_of(const struct sim_injection *injection)
     key = sim_mix(key, fault->message);
     dfs_list_each(at, &injection->plan->nemesis->injections)
     {
-        const struct sim_injection *other = dfs_container_of(at, const struct sim_injection, link);
+        const struct sim_injection *other = dfs_container_of_const(at, struct sim_injection, link);
 
         if (other != injection && other->key == key)
             key = sim_mix(key, 1);

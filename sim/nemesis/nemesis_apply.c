@@ -173,7 +173,7 @@ static void members_update(struct sim_injection *injection)
 
         dfs_list_each(at, &injection->plan->nemesis->injections)
         {
-            const struct sim_injection *other = dfs_container_of(at, const struct sim_injection, link);
+            const struct sim_injection *other = dfs_container_of_const(at, struct sim_injection, link);
 
             is_down |= !other->undone && sim_fault_kinds_have(stopping, other->fault->kind) &&
                        sim_host_set_has(&other->touched, sim_host_journal(counts_of(injection)) + member);
@@ -397,7 +397,7 @@ static void link_follow(struct sim_injection *injection, const struct pair *pair
 
     dfs_list_each(at, &injection->plan->nemesis->injections)
     {
-        const struct sim_injection *other = dfs_container_of(at, const struct sim_injection, link);
+        const struct sim_injection *other = dfs_container_of_const(at, struct sim_injection, link);
 
         if (other->undone || other->fault->kind != SIM_FAULT_LINK ||
             !sim_host_set_has(&other->from, pair->from_number) || !sim_host_set_has(&other->to, pair->to_number))

@@ -80,7 +80,7 @@ static bool is_still(const struct sim_injection *injection)
 {
     dfs_list_each(at, &injection->plan->nemesis->injections)
     {
-        const struct sim_injection *other = dfs_container_of(at, const struct sim_injection, link);
+        const struct sim_injection *other = dfs_container_of_const(at, struct sim_injection, link);
 
         if (other != injection && !other->undone && other->fault->kind == SIM_FAULT_JOURNAL &&
             other->fault->journal == injection->fault->journal)
