@@ -80,13 +80,7 @@ if(NOT DFS_SANITIZE AND NOT DFS_FUZZ AND NOT DFS_COUNT_COPIES AND NOT CMAKE_BUIL
       add_compile_options(${flag})
     endif()
   endforeach()
-  include(CheckSymbolExists)
-  set(CMAKE_REQUIRED_FLAGS -O2)
-  check_symbol_exists(_FORTIFY_SOURCE stdio.h FORTIFIES_BY_DEFAULT) # some compilers and distributions set a higher level
-  unset(CMAKE_REQUIRED_FLAGS)
-  if(NOT FORTIFIES_BY_DEFAULT)
-    add_compile_definitions(_FORTIFY_SOURCE=2)
-  endif()
+  add_compile_options(-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3) # some compilers and distributions set a level already
   add_link_options(-Wl,-z,relro,-z,now)
 endif()
 

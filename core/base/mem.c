@@ -2,7 +2,7 @@
 
 #include "core/base/assert.h"
 
-#include <stdint.h>
+#include <stdckdint.h>
 #include <stdlib.h>
 
 static size_t at_least_one(size_t bytes)
@@ -12,8 +12,11 @@ static size_t at_least_one(size_t bytes)
 
 static size_t product(size_t count, size_t size)
 {
-    DFS_ASSERT(size == 0 || count <= SIZE_MAX / size);
-    return count * size;
+    size_t bytes;
+    const bool overflows = ckd_mul(&bytes, count, size);
+
+    DFS_ASSERT(!overflows);
+    return bytes;
 }
 
 void *dfs_alloc(size_t bytes)

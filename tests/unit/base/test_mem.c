@@ -59,14 +59,17 @@ static void a_grown_array_keeps_its_elements(void **state)
     dfs_free(array);
 }
 
+/* The compiler would refuse a constant. */
+static volatile size_t too_many = SIZE_MAX / 8 + 1;
+
 static void take_more_than_can_be_counted(void)
 {
-    dfs_free(dfs_alloc_zero_array(SIZE_MAX / 8 + 1, 8));
+    dfs_free(dfs_alloc_zero_array(too_many, 8));
 }
 
 static void grow_to_more_than_can_be_counted(void)
 {
-    dfs_free(dfs_realloc_array(NULL, 8, SIZE_MAX / 8 + 1));
+    dfs_free(dfs_realloc_array(NULL, 8, too_many));
 }
 
 static void align_to_three(void)
