@@ -127,11 +127,17 @@ static bool set_serial(X509 *x509)
 static bool set_name(X509 *x509, const char *name)
 {
     char common[COMMON_NAME_BYTES];
-    X509_NAME *subject = X509_get_subject_name(x509);
+    X509_NAME *subject = X509_NAME_new();
 
     (void)snprintf(common, sizeof common, "%s", name);
-    return X509_NAME_add_entry_by_txt(subject, "O", MBSTRING_UTF8, (const unsigned char *)"dfs", -1, -1, 0) == 1 &&
-           X509_NAME_add_entry_by_txt(subject, "CN", MBSTRING_UTF8, (const unsigned char *)common, -1, -1, 0) == 1;
+    const bool good =
+        subject != nullptr &&
+        X509_NAME_add_entry_by_txt(subject, "O", MBSTRING_UTF8, (const unsigned char *)"dfs", -1, -1, 0) == 1 &&
+        X509_NAME_add_entry_by_txt(subject, "CN", MBSTRING_UTF8, (const unsigned char *)common, -1, -1, 0) == 1 &&
+        X509_set_subject_name(x509, subject) == 1;
+
+    X509_NAME_free(subject);
+    return good;
 }
 
 static bool add_extension(X509 *x509, X509 *issuer, int nid, const char *value)

@@ -802,7 +802,10 @@ enum dfs_status dfs_tls_failure(const struct dfs_tls_stream *stream)
 /* The check behind a resumed stream is older, so the certificate may have expired since. */
 static bool is_in_dates(const X509 *cert)
 {
-    return X509_cmp_current_time(X509_get0_notBefore(cert)) < 0 && X509_cmp_current_time(X509_get0_notAfter(cert)) > 0;
+    const time_t now = time(nullptr);
+    const int begin = ASN1_TIME_cmp_time_t(X509_get0_notBefore(cert), now); /* -2: malformed */
+
+    return (begin == -1 || begin == 0) && ASN1_TIME_cmp_time_t(X509_get0_notAfter(cert), now) == 1;
 }
 
 static uint64_t end_of(const X509 *cert)

@@ -60,9 +60,16 @@ static EVP_PKEY *private_key(const char *text)
 
 static void name_user(X509 *certificate, char ret_user[DFS_ETCD_USER_BYTES])
 {
-    if (X509_NAME_get_text_by_NID(X509_get_subject_name(certificate), NID_commonName, ret_user, DFS_ETCD_USER_BYTES) <
-        0)
-        ret_user[0] = '\0';
+    const X509_NAME *subject = X509_get_subject_name(certificate);
+    const int at = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
+
+    ret_user[0] = '\0';
+    if (at < 0)
+        return;
+    const ASN1_STRING *name = X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at));
+
+    (void)snprintf(ret_user, DFS_ETCD_USER_BYTES, "%.*s", ASN1_STRING_length(name),
+                   (const char *)ASN1_STRING_get0_data(name));
 }
 
 static uint64_t end_of(const char *certificate)

@@ -34,8 +34,8 @@ static void a_node_certificate_names_role_and_node(void **state)
     assert_int_equal(X509_verify(x509, X509_get0_pubkey(ca)), 1);
     assert_int_equal(X509_check_ca(ca), 1);
     assert_int_equal(X509_check_ca(x509), 0);
-    assert_true(X509_cmp_current_time(X509_get0_notBefore(x509)) < 0);
-    assert_true(X509_cmp_current_time(X509_get0_notAfter(x509)) > 0);
+    assert_int_equal(ASN1_TIME_cmp_time_t(X509_get0_notBefore(x509), time(NULL)), -1);
+    assert_int_equal(ASN1_TIME_cmp_time_t(X509_get0_notAfter(x509), time(NULL)), 1);
     assert_int_equal(X509_check_host(x509, "localhost", 0, 0, NULL), 1);
     assert_int_equal(X509_check_ip_asc(x509, "127.0.0.1", 0), 1);
 

@@ -53,8 +53,11 @@ static void issue(struct issued *cert, const struct issued *by, const char *comm
     ASN1_INTEGER_set(X509_get_serialNumber(cert->x509), serial++);
     X509_gmtime_adj(X509_getm_notBefore(cert->x509), -60);
     X509_gmtime_adj(X509_getm_notAfter(cert->x509), seconds);
-    X509_NAME_add_entry_by_txt(X509_get_subject_name(cert->x509), "CN", MBSTRING_UTF8,
-                               (const unsigned char *)common_name, -1, -1, 0);
+    X509_NAME *subject = X509_NAME_new();
+
+    X509_NAME_add_entry_by_txt(subject, "CN", MBSTRING_UTF8, (const unsigned char *)common_name, -1, -1, 0);
+    X509_set_subject_name(cert->x509, subject);
+    X509_NAME_free(subject);
     X509_set_issuer_name(cert->x509, X509_get_subject_name(issuer));
     X509_set_pubkey(cert->x509, cert->key);
     extend(cert->x509, issuer, NID_basic_constraints, names == NULL ? "critical,CA:TRUE" : "critical,CA:FALSE");
@@ -209,7 +212,7 @@ static void an_expired_certificate_is_named(void **state)
         seconds *= 2;
         issue_node(&meta_cert, DFS_ROLE_META, 10, NULL, seconds);
     }
-    while (X509_cmp_current_time(X509_get0_notAfter(meta_cert.x509)) > 0)
+    while (ASN1_TIME_cmp_time_t(X509_get0_notAfter(meta_cert.x509), time(NULL)) > 0)
         (void)usleep(20000);
     issue_node(&data_cert, DFS_ROLE_DATA, 11, NULL, 3600);
     assert_int_equal(start(&data, DFS_ROLE_DATA, 11, &data_cert, root.text, words), DFS_OK);
