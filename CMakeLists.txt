@@ -151,6 +151,8 @@ if(DFS_BUILD_APPS)
 endif()
 if(DFS_BUILD_TESTS)
   pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
+  # cmocka 2 deprecates assert_in_range, but the cmocka of Debian 12 and 13 lacks its successors.
+  target_compile_definitions(PkgConfig::CMOCKA INTERFACE CMOCKA_DISABLE_DEPRECATION_WARNINGS)
 endif()
 
 # ---- Folders ------------------------------------------------------------------------------------------------

@@ -352,8 +352,8 @@ static void wrong_values(void **state)
     refuses("{\"network\": {\"loss\": 1e12}}", CONFIG,
             "a.json:1: key \"network.loss\": the number 1000000000000.0 is too large; it must be 0 to 1 "
             "in steps of 0.000000001");
-    refuses("{\"name\": \"x\", \"faults\": [{\"factor\": -1e15}]}", CONFIG,
-            "a.json:1: key \"faults[0].factor\": the number -1e15 is too large; it must be -1000 to 1000 "
+    refuses("{\"name\": \"x\", \"faults\": [{\"factor\": -1e22}]}", CONFIG,
+            "a.json:1: key \"faults[0].factor\": the number -1e22 is too large; it must be -1000 to 1000 "
             "in steps of 0.000001");
     refuses("{\"ack\": \"qorum\"}", CONFIG,
             "a.json:1: key \"ack\": \"qorum\" is not one of \"all\" or \"quorum\"; did you mean \"quorum\"?");

@@ -80,8 +80,11 @@ static void long_reasons_leave_room_for_the_others(void **state)
     for (uint32_t i = 0; i < others.count; i++)
         assert_false(dfs_finder_failed(&finder, reason));
     assert_true(dfs_finder_failed(&finder, reason));
-    for (uint32_t i = 0; i <= others.count; i++)
-        assert_non_null(strstr(finder.said, (char[]){'m', (char)('0' + i), ' ', '(', '\0'}));
+    for (uint32_t i = 0; i <= others.count; i++) {
+        const char name[] = {'m', (char)('0' + i), ' ', '(', '\0'};
+
+        assert_non_null(strstr(finder.said, name));
+    }
     assert_int_equal(finder.said[strlen(finder.said) - 1], ')');
 }
 
