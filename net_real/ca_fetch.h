@@ -21,6 +21,6 @@ struct dfs_ca_fetched {
  * WRONG_CLUSTER  the server shows no certificate with this fingerprint.
  */
 enum dfs_status dfs_ca_fetch(const struct dfs_addr *server, const uint8_t fingerprint[DFS_FINGERPRINT_BYTES],
-                             struct dfs_ca_fetched *ret_ca, char ret_words[DFS_WORDS_BYTES_MAX]) DFS_MUST_CHECK;
+                             struct dfs_ca_fetched *ret_ca, char ret_words[DFS_WORDS_BYTES_MAX]);
 
 #endif

@@ -64,7 +64,7 @@ void dfs_disk_posix_init(struct dfs_disk_posix *disk, struct dfs_pool *pool);
 
 /* Returns OK, or IO with the reason in ret_words. `directory` must live as long as the disk. */
 enum dfs_status dfs_disk_posix_open(struct dfs_disk_posix *disk, const char *directory,
-                                    char ret_words[DFS_WORDS_BYTES_MAX]) DFS_MUST_CHECK;
+                                    char ret_words[DFS_WORDS_BYTES_MAX]);
 
 /* Closes all files, but not the directory. The pool must have been drained. */
 void dfs_disk_posix_forget(struct dfs_disk_posix *disk);

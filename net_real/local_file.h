@@ -63,11 +63,11 @@ struct dfs_local_info {
  * DFS_IO         anything else. `ret_words` has a sentence whenever the status is not OK; it may be NULL.
  */
 enum dfs_status dfs_local_source_file(struct dfs_local *local, const char *path, char *ret_words, uint64_t *ret_number,
-                                      struct dfs_local_info *ret_info) DFS_MUST_CHECK;
+                                      struct dfs_local_info *ret_info);
 
 /* `durable`: at finish, the file is synced before it takes its name, and then the directory. */
 enum dfs_status dfs_local_sink_file(struct dfs_local *local, const char *path, bool durable, char *ret_words,
-                                    uint64_t *ret_number) DFS_MUST_CHECK;
+                                    uint64_t *ret_number);
 
 /* The time of a file as the cluster keeps it: an int64_t of nanoseconds since 1970, clamped to about 1678 to 2262. */
 uint64_t dfs_local_time_ns(const struct timespec *time);
@@ -81,8 +81,8 @@ void dfs_local_sink_attributes(struct dfs_local *local, uint64_t number, uint32_
 /* Registers an open descriptor (standard input or output), which the caller keeps. A regular file is read from its
  * current position. */
 enum dfs_status dfs_local_source_descriptor(struct dfs_local *local, int descriptor, uint64_t *ret_number,
-                                            struct dfs_local_info *ret_info) DFS_MUST_CHECK;
-enum dfs_status dfs_local_sink_descriptor(struct dfs_local *local, int descriptor, uint64_t *ret_number) DFS_MUST_CHECK;
+                                            struct dfs_local_info *ret_info);
+enum dfs_status dfs_local_sink_descriptor(struct dfs_local *local, int descriptor, uint64_t *ret_number);
 
 /* Call it before the first pull, for a file that may grow while it is read, such as a log. The source then ends at the
  * size it had when it was registered. */
@@ -94,9 +94,9 @@ const struct dfs_sparse *dfs_local_source_skip_holes(struct dfs_local *local, ui
 
 /* These register the caller's own functions. */
 enum dfs_status dfs_local_source_custom(struct dfs_local *local, const struct dfs_local_source_ops *ops, void *ctx,
-                                        bool seekable, uint64_t *ret_number) DFS_MUST_CHECK;
+                                        bool seekable, uint64_t *ret_number);
 enum dfs_status dfs_local_sink_custom(struct dfs_local *local, const struct dfs_local_sink_ops *ops, void *ctx,
-                                      bool seekable, uint64_t *ret_number) DFS_MUST_CHECK;
+                                      bool seekable, uint64_t *ret_number);
 
 /* Closes the source or sink after its last event, or when its last operation in the pool has ended. A sink that was not
  * committed leaves no file. Unknown numbers are ignored. */

@@ -23,6 +23,6 @@ struct dfs_log_servers {
 
 /* BAD_CONFIG: ret_words says what is wrong with which of them. */
 enum dfs_status dfs_log_servers_read(const char *text, struct dfs_log_servers *ret_servers,
-                                     char ret_words[DFS_WORDS_BYTES_MAX]) DFS_MUST_CHECK;
+                                     char ret_words[DFS_WORDS_BYTES_MAX]);
 
 #endif

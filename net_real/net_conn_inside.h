@@ -112,7 +112,7 @@ struct dfs_net_conn *dfs_conn_new(struct dfs_net *net, const struct dfs_addr *ad
 struct dfs_net_conn *dfs_conn_find(struct dfs_net *net, dfs_conn id);
 
 /* Gives the connection its socket, which it then owns. Returns 0, or errno: the descriptor is still the caller's. */
-int dfs_conn_use(struct dfs_net_conn *conn, int fd) DFS_MUST_CHECK;
+[[nodiscard]] int dfs_conn_use(struct dfs_net_conn *conn, int fd);
 
 /* The first handles the connection before the loop goes on, the second in the next turn of the loop. */
 void dfs_conn_make_due(struct dfs_net_conn *conn);

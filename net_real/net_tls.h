@@ -107,12 +107,11 @@ enum dfs_tls_result {
 
 /* Returns OK, or BAD_CONFIG with the reason in ret_words. */
 enum dfs_status dfs_tls_init(struct dfs_tls *tls, const struct dfs_tls_config *config,
-                             char ret_words[DFS_WORDS_BYTES_MAX]) DFS_MUST_CHECK;
+                             char ret_words[DFS_WORDS_BYTES_MAX]);
 
 /* Reads certificates and key again, and changes nothing yet. BAD_CONFIG: they are no good, and there is nothing to free. */
 enum dfs_status dfs_tls_contexts_read(const struct dfs_tls *tls, const struct dfs_tls_config *config,
-                                      struct dfs_tls_contexts *ret_contexts,
-                                      char ret_words[DFS_WORDS_BYTES_MAX]) DFS_MUST_CHECK;
+                                      struct dfs_tls_contexts *ret_contexts, char ret_words[DFS_WORDS_BYTES_MAX]);
 /* From now on new streams use them; the former ones are freed. */
 void dfs_tls_use(struct dfs_tls *tls, const struct dfs_tls_contexts *contexts);
 void dfs_tls_contexts_free(const struct dfs_tls_contexts *contexts);
@@ -140,7 +139,7 @@ enum dfs_tls_result dfs_tls_handshake(struct dfs_tls_stream *stream);
  * DFS_UNREACHABLE    another role or node of this cluster, or a certificate out of its dates
  */
 enum dfs_status dfs_tls_identify(struct dfs_tls_stream *stream, enum dfs_role role, const struct dfs_id *node,
-                                 struct dfs_peer *ret_peer) DFS_MUST_CHECK;
+                                 struct dfs_peer *ret_peer);
 
 /* Says why the handshake failed, or why dfs_tls_identify refused the server that should be `role`: a clause. true: the
  * reason is the server's certificate. */

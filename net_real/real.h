@@ -126,7 +126,7 @@ void dfs_real_config_init(struct dfs_real_config *config);
  * DFS_IO           the disk directory cannot be opened, or another process has it.
  */
 enum dfs_status dfs_real_new(const struct dfs_real_config *copy_config, char ret_words[DFS_WORDS_BYTES_MAX],
-                             struct dfs_real **ret_real) DFS_MUST_CHECK;
+                             struct dfs_real **ret_real);
 
 /* NULL is fine. Do not call it while the host runs. Removes unfinished local sinks. */
 void dfs_real_free(struct dfs_real *real);
@@ -204,7 +204,7 @@ void dfs_real_post(struct dfs_real *real, uint64_t id, uint32_t code, void *take
  */
 enum dfs_status dfs_real_reload(struct dfs_real *real, const struct dfs_real_pem *certificate,
                                 const struct dfs_real_pem *key, const struct dfs_real_pem *ca,
-                                char ret_words[DFS_WORDS_BYTES_MAX]) DFS_MUST_CHECK;
+                                char ret_words[DFS_WORDS_BYTES_MAX]);
 
 /* Descriptors of the program ---------------------------------------------------------------------------------------- */
 
@@ -258,8 +258,7 @@ void dfs_real_set_filter(struct dfs_real *real, dfs_fault_filter filter, void *c
  * reading, `out` stops writing. With either, connects never complete and accepted connections get no handshake.
  * Datagrams of that direction are dropped. Nothing is reset, as when a cable is pulled. TOO_LARGE: there are
  * DFS_REAL_CUTS_MAX already. */
-enum dfs_status dfs_real_cut(struct dfs_real *real, const struct dfs_fault_match *whom, bool in,
-                             bool out) DFS_MUST_CHECK;
+enum dfs_status dfs_real_cut(struct dfs_real *real, const struct dfs_fault_match *whom, bool in, bool out);
 
 /* Resets (RST) every stream of the hosts that `whom` selects. Returns how many. */
 unsigned dfs_real_reset(struct dfs_real *real, const struct dfs_fault_match *whom);

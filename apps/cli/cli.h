@@ -87,22 +87,14 @@ const struct cli_running *cli_running(void);
 enum { CLI_OPTION_PROFILE, CLI_OPTION_JSON, CLI_OPTION_HELP, CLI_OPTIONS_COMMON };
 #define CLI_OPTIONS \
     {"profile", 0, "FILE", "client profile; default: $DFS_PROFILE, then ~/.config/dfs/profile.json"}, \
-        {"json", 0, NULL, "print the result as JSON"}, \
-    { \
-        "help", 'h', NULL, "show this help" \
-    }
+        {"json", 0, NULL, "print the result as JSON"}, {"help", 'h', NULL, "show this help"}
 
 /* Linux users type it out of habit, and would otherwise get the help. */
-#define CLI_OPTION_HUMAN \
-    { \
-        "human-readable", 'h', NULL, "no effect: sizes always have units" \
-    }
+#define CLI_OPTION_HUMAN {"human-readable", 'h', NULL, "no effect: sizes always have units"}
 
 /* The option --parallel of the commands that move files; cli_read_parallel reads its value. */
 #define CLI_OPTION_PARALLEL \
-    { \
-        "parallel", 0, "N", "number of blocks to transfer concurrently; default: the profile's setting" \
-    }
+    {"parallel", 0, "N", "number of blocks to transfer concurrently; default: the profile's setting"}
 
 struct cli_options {
     struct dfs_options options;
@@ -205,7 +197,7 @@ int cli_session_open(struct cli_session *session, const struct cli_options *cli,
 /* The same with an account that the caller has filled in, and closes. It prints nothing. */
 struct lib_account;
 enum dfs_status cli_session_connect(struct cli_session *session, struct lib_account *account,
-                                    struct dfs_fault *ret_fault) DFS_MUST_CHECK;
+                                    struct dfs_fault *ret_fault);
 void cli_session_close(struct cli_session *session);
 
 /* Handles events for at most `wait_ms`. Ctrl-C cancels all jobs, a second one ends the process. */
@@ -223,10 +215,7 @@ struct dfs_fault cli_session_find_folder(struct cli_session *session, const char
 
 /* For a prefix that has matched nothing: warns or fails, unless it names an empty directory. Returns the exit code. */
 int cli_session_unmatched(struct cli_session *session, const char *prefix, bool must_exist);
-#define CLI_OPTION_MUST_EXIST \
-    { \
-        "must-exist", 0, NULL, "fail if nothing matches PREFIX, instead of printing a warning" \
-    }
+#define CLI_OPTION_MUST_EXIST {"must-exist", 0, NULL, "fail if nothing matches PREFIX, instead of printing a warning"}
 
 /* Begins a command for which the library has no function, or no result. `take`, which may be NULL, gets the answer; it must not use the session. */
 void cli_session_start(struct cli_session *session, struct cli_job *job, enum dfs_client_command code,

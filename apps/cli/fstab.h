@@ -7,6 +7,6 @@
 
 /* REFUSED: `path`, which need not exist, is at or below a mount point of /etc/fstab that is not mounted. Data there
  * would fill the file system below it, and be hidden after the next boot. */
-enum dfs_status fstab_check_mounted(const char *path, struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status fstab_check_mounted(const char *path, struct dfs_why *ret_why);
 
 #endif

@@ -11,19 +11,18 @@ struct dfs_real;
 #define DFS_ADDRESS_TEXT_BYTES 264
 
 /* Checks the form HOST:PORT without looking up the name. BAD_CONFIG: ret_why says what is wrong. */
-enum dfs_status dfs_address_check(const char *text, struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status dfs_address_check(const char *text, struct dfs_why *ret_why);
 
 /*
  * Looks the name up, which may block, so only call it at the start. Takes the first answer, IPv4 before IPv6 where
  * there are both. BAD_CONFIG: not the form HOST:PORT. UNREACHABLE: the name has no address now. ret_why says which.
  */
-enum dfs_status dfs_address_resolve(const char *text, struct dfs_addr *ret_addr,
-                                    struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status dfs_address_resolve(const char *text, struct dfs_addr *ret_addr, struct dfs_why *ret_why);
 
 /* The address of another server, for a machine. A name is looked up by the host whenever that is needed (net_real/names.h),
  * never here. `known`: where it was a moment ago, or NULL. BAD_CONFIG: not the form HOST:PORT. */
 enum dfs_status dfs_address_name(const char *text, struct dfs_real *real, const struct dfs_addr *known,
-                                 struct dfs_addr *ret_addr, struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                 struct dfs_addr *ret_addr, struct dfs_why *ret_why);
 
 /* "127.0.0.1:7401", "[::1]:7401". */
 void dfs_address_print(const struct dfs_addr *addr, char ret_text[DFS_ADDRESS_TEXT_BYTES]);

@@ -18,15 +18,14 @@ struct dfs_address_list {
 };
 
 /* BAD_CONFIG: ret_why says which address is wrong, missing or there twice, or that there are too many. No name is looked up. */
-enum dfs_status dfs_address_list_read(const char *text, struct dfs_address_list *ret_list,
-                                      struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status dfs_address_list_read(const char *text, struct dfs_address_list *ret_list, struct dfs_why *ret_why);
 
 /*
  * Looks up the names, which may block. `all` false: until one is found, since the others may be away; the addresses of the rest get port 0.
  * The statuses are those of dfs_address_resolve.
  */
 enum dfs_status dfs_address_list_resolve(const char *text, bool all, struct dfs_addr ret_addrs[DFS_METADATA_MAX],
-                                         struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                         struct dfs_why *ret_why);
 
 /* The same servers as a machine's configuration has them: the first one, and the others. */
 struct dfs_servers_at {
@@ -37,6 +36,6 @@ struct dfs_servers_at {
 
 /* As dfs_address_name, for each. `known`: where they were a moment ago, port 0 where that is not known; or NULL. */
 enum dfs_status dfs_address_list_name(const char *text, struct dfs_real *real, const struct dfs_addr *known,
-                                      struct dfs_servers_at *ret_at, struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                      struct dfs_servers_at *ret_at, struct dfs_why *ret_why);
 
 #endif

@@ -18,6 +18,6 @@ unsigned agent_round(struct agent *agent);
 void agent_hurry(struct agent *agent);
 
 /* --check-config: starts as far as it can without changing anything. Another agent may be running. */
-enum dfs_status agent_check(const char *directory, struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status agent_check(const char *directory, struct dfs_why *ret_why);
 
 #endif

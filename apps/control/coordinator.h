@@ -14,11 +14,10 @@ struct coordinator {
 
 /* On the metadata leader's host: takes at most one step. *ret_has_acted: the next one may follow at once. */
 enum dfs_status coordinator_step(struct coordinator *coordinator, const struct control_local *local,
-                                 const struct control_hosts *hosts, bool *ret_has_acted,
-                                 struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                 const struct control_hosts *hosts, bool *ret_has_acted, struct dfs_why *ret_why);
 
 /* On every host with a member: if etcd is full, takes the next step out of that, provided it is this host's. */
 enum dfs_status coordinator_free_space(const struct control_local *local, const struct control_hosts *hosts, int own,
-                                       struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                       struct dfs_why *ret_why);
 
 #endif

@@ -8,14 +8,12 @@
 
 #include "apps/common/control/local.h"
 
-enum dfs_status data_secrets_highest(const struct control_local *local, uint32_t *ret_number,
-                                     struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status data_secrets_highest(const struct control_local *local, uint32_t *ret_number, struct dfs_why *ret_why);
 
 /* The lines of the secrets above this number, as one string; NULL: there are none. */
 json_t *data_secrets_above(const struct control_local *local, uint64_t number);
 
 /* Appends such lines, and has the metadata server load them. */
-enum dfs_status data_secrets_append(const struct control_local *local, const char *lines,
-                                    struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status data_secrets_append(const struct control_local *local, const char *lines, struct dfs_why *ret_why);
 
 #endif

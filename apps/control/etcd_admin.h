@@ -6,7 +6,7 @@
 #include "apps/common/control/plan.h"
 
 /* Loads libcurl. Call it before the others, and before a second thread uses them. */
-enum dfs_status etcd_admin_load(struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status etcd_admin_load(struct dfs_why *ret_why);
 
 /* ret_why, which may be NULL, is set if a member does not respond. */
 void etcd_admin_observe(const struct control_local *local, const struct control_hosts *hosts,
@@ -22,7 +22,7 @@ bool etcd_admin_is_full(const struct control_local *local, const struct control_
 /* Carries out one of the plan's steps that change etcd. */
 enum dfs_status etcd_admin_change(const struct control_local *local, const struct control_hosts *hosts,
                                   const struct control_members *members, struct control_step step,
-                                  struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                  struct dfs_why *ret_why);
 
 struct dfs_etcd_journal;
 struct dfs_etcd_verb;

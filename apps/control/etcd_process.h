@@ -19,13 +19,13 @@ struct etcd_process {
 
 /* Starts, restarts or stops the member, as the list requires of host `own`. */
 enum dfs_status etcd_process_tend(struct etcd_process *process, const struct control_local *local,
-                                  const struct control_hosts *hosts, int own, struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                  const struct control_hosts *hosts, int own, struct dfs_why *ret_why);
 void etcd_process_stop(struct etcd_process *process);
 
 /* The part of a start that changes nothing. *ret_etcd is set unless the mode is OFF. */
 enum dfs_status etcd_process_prepare(const struct control_local *local, const struct control_hosts *hosts, int own,
                                      enum control_etcd_mode *ret_mode, struct control_etcd *ret_etcd,
-                                     struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                     struct dfs_why *ret_why);
 
 struct control_path etcd_process_data_dir(const struct control_local *local, uint32_t generation);
 /* Whether etcd would find its log there. If not, it starts empty, and would vote as if it had acknowledged nothing. */
@@ -35,6 +35,6 @@ void etcd_process_remove_data(const char *directory);
 
 /* Starts etcd with these flags, an object of strings without the dashes. */
 enum dfs_status etcd_process_spawn(struct control_etcd *etcd, json_t *take_flags, pid_t *ret_pid,
-                                   struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                   struct dfs_why *ret_why);
 
 #endif

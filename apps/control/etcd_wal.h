@@ -19,6 +19,6 @@ size_t etcd_wal_verify(const uint8_t *bytes, size_t count, uint32_t *crc, uint64
  * Marks all entries as committed. --force-new-cluster discards the others, and a member records a commit only after the
  * leader has acknowledged the change. A log that is damaged before its last record is left for etcd to judge.
  */
-enum dfs_status etcd_wal_commit_all(const char *directory, struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status etcd_wal_commit_all(const char *directory, struct dfs_why *ret_why);
 
 #endif

@@ -9,6 +9,6 @@
  * Writes the member's batches to `file`, in the format of core/meta/journal/mirror.h; none if the host has no etcd
  * data. It runs etcd on a copy of that data, and changes the working directory.
  */
-enum dfs_status export_journal(const char *directory, const char *file, struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status export_journal(const char *directory, const char *file, struct dfs_why *ret_why);
 
 #endif

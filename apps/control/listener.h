@@ -12,7 +12,7 @@ struct listener;
 
 /* The caller keeps `local` unchanged until the listener is closed. */
 enum dfs_status listener_open(const struct control_local *local, struct listener **ret_listener,
-                              struct dfs_why *ret_why) DFS_MUST_CHECK;
+                              struct dfs_why *ret_why);
 void listener_close(struct listener *listener); /* NULL is fine */
 
 #endif

@@ -17,6 +17,6 @@ struct peer_ports {
 
 /* Call it in each round. Now and then it blocks, for up to a second per member. */
 enum dfs_status peer_ports_check(struct peer_ports *ports, const struct control_local *local,
-                                 const struct control_hosts *hosts, int own, struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                 const struct control_hosts *hosts, int own, struct dfs_why *ret_why);
 
 #endif

@@ -16,31 +16,31 @@ struct request {
 };
 
 /* Authorizes and handles it. Fills in `reply`, or `why` on failure. */
-enum dfs_status request_handle(struct request *request) DFS_MUST_CHECK;
+enum dfs_status request_handle(struct request *request);
 
 /* Gets the current list from the leader. */
-enum dfs_status request_refresh(struct request *request) DFS_MUST_CHECK;
+enum dfs_status request_refresh(struct request *request);
 
 #define REQUEST_REFUSE(request, status, ...) (dfs_why_set(&(request)->why, __VA_ARGS__), (enum dfs_status)(status))
 
 /* Adds the list of hosts to the reply, and what is wrong with each. */
-enum dfs_status request_list(struct request *request) DFS_MUST_CHECK;
+enum dfs_status request_list(struct request *request);
 
 /* admission.c */
 /* Whether a host with this name, and the etcd release in the body, could become a control host. */
-enum dfs_status request_check_newcomer(struct request *request, const char *name) DFS_MUST_CHECK;
+enum dfs_status request_check_newcomer(struct request *request, const char *name);
 /* Creates a control token, and adds it to the reply under the host's name. */
-enum dfs_status request_add_token(struct request *request, const char *name, uint64_t life_s) DFS_MUST_CHECK;
-enum dfs_status request_token(struct request *request) DFS_MUST_CHECK;
-enum dfs_status request_join(struct request *request) DFS_MUST_CHECK;
+enum dfs_status request_add_token(struct request *request, const char *name, uint64_t life_s);
+enum dfs_status request_token(struct request *request);
+enum dfs_status request_join(struct request *request);
 /* NOT_FOUND: this host has no unused token for the name. */
-enum dfs_status request_cancel_token(struct request *request, const char *name) DFS_MUST_CHECK;
+enum dfs_status request_cancel_token(struct request *request, const char *name);
 
 /* newcomer.c, for dfs join. All but the last need a host token (apps/common/control/host_token.h). */
-enum dfs_status request_offer(struct request *request) DFS_MUST_CHECK;
-enum dfs_status request_admit(struct request *request) DFS_MUST_CHECK;
-enum dfs_status request_disk(struct request *request) DFS_MUST_CHECK;
-enum dfs_status request_gateway(struct request *request) DFS_MUST_CHECK;
-enum dfs_status request_progress(struct request *request) DFS_MUST_CHECK;
+enum dfs_status request_offer(struct request *request);
+enum dfs_status request_admit(struct request *request);
+enum dfs_status request_disk(struct request *request);
+enum dfs_status request_gateway(struct request *request);
+enum dfs_status request_progress(struct request *request);
 
 #endif

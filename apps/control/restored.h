@@ -5,6 +5,6 @@
 #include "apps/common/control/local.h"
 
 /* Deletes CONTROL_RESTORED_FILE when it has succeeded. */
-enum dfs_status restored_complete(const char *directory, struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status restored_complete(const char *directory, struct dfs_why *ret_why);
 
 #endif

@@ -6,14 +6,14 @@
 
 /* Follows the primary, or becomes it. */
 enum dfs_status servers_tend_auth(const struct control_local *local, const struct control_hosts *hosts, int own,
-                                  struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                  struct dfs_why *ret_why);
 /* Updates the addresses for the next start. A running metadata server learns them by itself. */
 enum dfs_status servers_tend_meta(const struct control_local *local, const struct control_hosts *hosts, int own,
-                                  struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                  struct dfs_why *ret_why);
 /* EXISTS: the metadata server has this order already. */
 enum dfs_status servers_move_journal(const struct control_local *local, const struct control_hosts *hosts, int own,
-                                     struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                     struct dfs_why *ret_why);
 /* After this host was removed: stops its servers permanently. */
-enum dfs_status servers_retire(const struct control_local *local, struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status servers_retire(const struct control_local *local, struct dfs_why *ret_why);
 
 #endif

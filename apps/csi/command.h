@@ -5,6 +5,6 @@
 #include "apps/lib/lib.h"
 
 /* Waits while several others run. `words` ends with NULL. If it fails, the fault has its first error. */
-enum dfs_status csi_command(const char *profile, const char *const *words, struct dfs_fault *ret_fault) DFS_MUST_CHECK;
+enum dfs_status csi_command(const char *profile, const char *const *words, struct dfs_fault *ret_fault);
 
 #endif

@@ -8,7 +8,6 @@
 
 /* Returns OK at SIGTERM or SIGINT. Calls may still run then, so the process must end with _exit; their callers will
  * repeat them. Threads from before this call must block those signals. */
-enum dfs_status csi_serve(const struct csi_config *config, const struct csi_method *methods,
-                          struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status csi_serve(const struct csi_config *config, const struct csi_method *methods, struct dfs_why *ret_why);
 
 #endif

@@ -48,16 +48,15 @@ void dfs_profile_help(struct dfs_conf_text *text);
 char *dfs_profile_path(const char *option);
 
 /* BAD_CONFIG, or NOT_FOUND if there is no such file: ret_error->text is the whole line to print. */
-enum dfs_status dfs_profile_read(const char *file, struct dfs_profile *ret_profile,
-                                 struct dfs_conf_error *ret_error) DFS_MUST_CHECK;
+enum dfs_status dfs_profile_read(const char *file, struct dfs_profile *ret_profile, struct dfs_conf_error *ret_error);
 /* The same for an earlier content of `file`. It reads neither that file nor those that the text names. */
 enum dfs_status dfs_profile_parse(const char *file, const char *text, struct dfs_profile *ret_profile,
-                                  struct dfs_conf_error *ret_error) DFS_MUST_CHECK;
+                                  struct dfs_conf_error *ret_error);
 void dfs_profile_close(struct dfs_profile *profile); /* wipes the token; harmless on a zeroed one */
 
 /* Sets these keys of the file, removes those whose value is null, and keeps all others. Makes the file and its directory
  * if needed. Takes the object. */
-enum dfs_status dfs_profile_change(const char *file, json_t *take_keys, struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status dfs_profile_change(const char *file, json_t *take_keys, struct dfs_why *ret_why);
 
 /* For dfs_real_config: a text or a path. */
 struct dfs_real_pem dfs_profile_pem(const char *value);

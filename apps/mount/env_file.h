@@ -23,7 +23,7 @@ struct mount_command_line {
  * BAD_CONFIG   the file cannot be read or has a malformed line; ret_why names it.
  */
 enum dfs_status mount_env_file_read(const char *path, int argc, char **argv, struct mount_command_line *ret_line,
-                                    struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                    struct dfs_why *ret_why);
 
 /* Harmless on a zeroed one. */
 void mount_command_line_close(struct mount_command_line *line);

@@ -12,12 +12,12 @@ void mount_free(struct mount *mount);
  * `pems` replaces the profile's certificates and key unless it is NULL. */
 enum dfs_status mount_machine_prepare(struct mount *mount, const struct lib_account *account, const char *directory,
                                       char *const pems[MOUNT_PEMS], struct dfs_files_config *ret_config,
-                                      struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                      struct dfs_why *ret_why);
 
 /* Starts mount->files, and logs in. */
 void mount_machine_start(struct mount *mount, const struct lib_account *account);
 
 /* Once there is a session: starts the threads that talk to the kernel. Requests are read from the next poll on. */
-enum dfs_status mount_threads_start(struct mount *mount, struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status mount_threads_start(struct mount *mount, struct dfs_why *ret_why);
 
 #endif

@@ -27,7 +27,7 @@ struct gateway_config {
 
 /* BAD_CONFIG: ret_error->text is the whole line to print. */
 enum dfs_status gateway_config_read(const char *file, struct gateway_config *ret_config,
-                                    struct dfs_conf_error *ret_error) DFS_MUST_CHECK;
+                                    struct dfs_conf_error *ret_error);
 
 /* Prints the keys for --help-config. */
 void gateway_config_help(void);

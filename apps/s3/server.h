@@ -13,7 +13,7 @@ struct server;
 
 /* Serves HTTPS if a certificate is loaded (tls.h). UNAVAILABLE: the address is in use. BAD_CONFIG, IO: see ret_why. */
 enum dfs_status server_open(const struct dfs_addr *addr, struct dfs_real *real, const struct dfs_s3 *s3,
-                            struct server **ret_server, struct dfs_why *ret_why) DFS_MUST_CHECK;
+                            struct server **ret_server, struct dfs_why *ret_why);
 
 /* Closes all connections. Call it before dfs_real_end, and server_free after that. NULL is fine for both. */
 void server_stop(struct server *server);

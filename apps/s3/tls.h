@@ -15,7 +15,7 @@
 #define TLS_PRIORITIES "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2"
 
 /* Later handshakes use this certificate. BAD_CONFIG: ret_why names the file, and the previous one stays in use. */
-enum dfs_status tls_load(const char *certificate_file, const char *key_file, struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status tls_load(const char *certificate_file, const char *key_file, struct dfs_why *ret_why);
 void tls_unload(void);
 
 bool tls_is_loaded(void);

@@ -22,8 +22,7 @@ void dfs_access_key_make(const uint8_t random[DFS_ACCESS_RANDOM_BYTES], struct d
 /* The scope of a new gateway's account. `extra` may be NULL. BAD_REQUEST: it is invalid, or the root is.
  * EXISTS: the name is taken. */
 enum dfs_status dfs_gateway_scope(const struct dfs_accounts *accounts, const char *name, const char *root,
-                                  const char *extra, char ret_scope[DFS_SCOPE_BYTES_MAX + 1],
-                                  const char **ret_words) DFS_MUST_CHECK;
+                                  const char *extra, char ret_scope[DFS_SCOPE_BYTES_MAX + 1], const char **ret_words);
 
 /*
  * Gives `user` a key. `gateway` NULL: the only one. Adding the same key again changes nothing.
@@ -34,7 +33,7 @@ enum dfs_status dfs_gateway_scope(const struct dfs_accounts *accounts, const cha
  * TOO_LARGE    the account has DFS_ACCESS_KEYS_MAX keys, or the scope of its tokens would be too long
  */
 enum dfs_status dfs_access_add(struct dfs_accounts *accounts, const char *user, const char *gateway, const char *id,
-                               const char *secret, const char **ret_words) DFS_MUST_CHECK;
+                               const char *secret, const char **ret_words);
 
 /* NULL: no key has this ID. Otherwise *ret_account is its account. */
 const struct dfs_access_key *dfs_access_find(const struct dfs_accounts *accounts, const char *id, size_t id_bytes,
@@ -58,7 +57,6 @@ bool dfs_access_author_scope(const struct dfs_account *account, const char *root
 /* The scope to store when an account is given `scope`. A gateway keeps its upload directory. BAD_REQUEST: the scope is
  * invalid. TOO_LARGE: it is too long for the account's access keys. */
 enum dfs_status dfs_access_rescope(const struct dfs_accounts *accounts, const struct dfs_account *account,
-                                   const char *scope, char ret_scope[DFS_SCOPE_BYTES_MAX + 1],
-                                   const char **ret_words) DFS_MUST_CHECK;
+                                   const char *scope, char ret_scope[DFS_SCOPE_BYTES_MAX + 1], const char **ret_words);
 
 #endif

@@ -80,11 +80,10 @@ bool dfs_user_is_valid(const char *user, size_t user_bytes);
  */
 enum dfs_status dfs_accounts_set(struct dfs_accounts *accounts, const char *user, const char *password,
                                  const char *scope, uint64_t expires_s, uint64_t scrypt_n,
-                                 const uint8_t salt[DFS_SALT_BYTES], uint64_t since_s,
-                                 const char **ret_words) DFS_MUST_CHECK;
+                                 const uint8_t salt[DFS_SALT_BYTES], uint64_t since_s, const char **ret_words);
 
 /* Revokes the refresh credentials dated before `since_s`, and the renewal of such tokens. NOT_FOUND. */
-enum dfs_status dfs_accounts_logout(struct dfs_accounts *accounts, const char *user, uint64_t since_s) DFS_MUST_CHECK;
+enum dfs_status dfs_accounts_logout(struct dfs_accounts *accounts, const char *user, uint64_t since_s);
 
 bool dfs_gateway_root_is_valid(const char *root);
 bool dfs_access_id_is_valid(const char *id);
@@ -96,10 +95,10 @@ void dfs_accounts_add_key(struct dfs_accounts *accounts, const char *user, const
                           const char *gateway);
 
 /* NOT_FOUND. */
-enum dfs_status dfs_accounts_remove_key(struct dfs_accounts *accounts, const char *id) DFS_MUST_CHECK;
+enum dfs_status dfs_accounts_remove_key(struct dfs_accounts *accounts, const char *id);
 
 /* Also removes the access keys that were issued for it as a gateway. NOT_FOUND. */
-enum dfs_status dfs_accounts_remove(struct dfs_accounts *accounts, const char *user) DFS_MUST_CHECK;
+enum dfs_status dfs_accounts_remove(struct dfs_accounts *accounts, const char *user);
 
 /* Prepares a change of `user` (may be NULL): removes that account if it has expired, and all expired join tokens. Other
  * expired accounts stay until the table is full, because the clock may be wrong. */
@@ -108,7 +107,7 @@ void dfs_accounts_expire(struct dfs_accounts *accounts, const char *user, uint64
 void dfs_accounts_write(const struct dfs_accounts *accounts, struct dfs_lines *lines);
 
 /* Reads all lines of `text`, which is overwritten. BAD_CONFIG: a line is no account, or the users are not in ascending order; *ret_accounts is untouched. */
-enum dfs_status dfs_accounts_read(char *text, size_t count, struct dfs_accounts *ret_accounts) DFS_MUST_CHECK;
+enum dfs_status dfs_accounts_read(char *text, size_t count, struct dfs_accounts *ret_accounts);
 
 /* The length of the UTF-8 byte order mark with which an editor has begun the password, or 0. */
 size_t dfs_password_mark_bytes(const char *password, size_t password_bytes);

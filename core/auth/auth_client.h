@@ -67,7 +67,7 @@ void dfs_auth_client_others(struct dfs_auth_client *client, const char *name, co
 
 /* Only when IDLE. BAD_REQUEST: user or password is longer than a login may have. */
 enum dfs_status dfs_auth_client_login(struct dfs_auth_client *client, const char *user, const char *password,
-                                      dfs_time_ns now, dfs_time_ns give_up_at) DFS_MUST_CHECK;
+                                      dfs_time_ns now, dfs_time_ns give_up_at);
 void dfs_auth_client_refresh(struct dfs_auth_client *client, const char *token, size_t token_bytes, dfs_time_ns now,
                              dfs_time_ns give_up_at);
 

@@ -41,7 +41,7 @@ void dfs_signing_keys_copy(const struct dfs_signing_keys *from, struct dfs_signi
 
 /* Drops keys whose last token has expired, retires the others, and makes a new one. RATE_LIMITED: DFS_TOKEN_KEYS_MAX keys are still live. */
 enum dfs_status dfs_signing_keys_rotate(struct dfs_signing_keys *keys, const uint8_t random[DFS_KEY_KID_RANDOM_BYTES],
-                                        uint64_t now_s, uint64_t token_lifetime_s) DFS_MUST_CHECK;
+                                        uint64_t now_s, uint64_t token_lifetime_s);
 
 /* Replaces all keys by a new one, which signs at once. All tokens of before are invalid. For a key that has leaked. */
 void dfs_signing_keys_replace(struct dfs_signing_keys *keys, const uint8_t random[DFS_KEY_KID_RANDOM_BYTES],
@@ -56,6 +56,6 @@ bool dfs_signing_key_is_live(const struct dfs_signing_key *key, uint64_t now_s, 
 void dfs_signing_keys_write(const struct dfs_signing_keys *keys, struct dfs_lines *lines);
 
 /* Overwrites `text`. BAD_CONFIG: a line is no key. */
-enum dfs_status dfs_signing_keys_read(char *text, size_t count, struct dfs_signing_keys *ret_keys) DFS_MUST_CHECK;
+enum dfs_status dfs_signing_keys_read(char *text, size_t count, struct dfs_signing_keys *ret_keys);
 
 #endif

@@ -157,6 +157,6 @@ bool dfs_auth_registry_key_is_live(const struct dfs_auth_registry *registry, con
 /* dfs_verifier_check with the keys that are live now. */
 enum dfs_status dfs_auth_registry_check_token(struct dfs_auth_registry *registry, const char *token, size_t count,
                                               dfs_duration_ns late, const uint8_t bearer[DFS_FINGERPRINT_BYTES],
-                                              struct dfs_claims *ret_claims) DFS_MUST_CHECK;
+                                              struct dfs_claims *ret_claims);
 
 #endif

@@ -50,7 +50,7 @@ struct dfs_token_public_key {
     size_t pem_bytes;
 };
 enum dfs_status dfs_verifier_set_keys(struct dfs_verifier *verifier, const struct dfs_token_public_key *keys,
-                                      size_t count) DFS_MUST_CHECK;
+                                      size_t count);
 bool dfs_verifier_has_keys(const struct dfs_verifier *verifier);
 
 /* Whether this key is still in the set. A token is invalid without the key that signed it (claims.key), so servers ask at each request. */
@@ -66,7 +66,7 @@ bool dfs_verifier_has_key(const struct dfs_verifier *verifier, const char *kid);
  */
 enum dfs_status dfs_verifier_check(struct dfs_verifier *verifier, const char *token, size_t count, dfs_wall_ns wall,
                                    dfs_duration_ns late, const uint8_t bearer[DFS_FINGERPRINT_BYTES],
-                                   struct dfs_claims *ret_claims, bool *ret_unknown_kid) DFS_MUST_CHECK;
+                                   struct dfs_claims *ret_claims, bool *ret_unknown_kid);
 
 /* How long a token lasts, from its making to its end, in seconds: for its bearer, who cannot verify it. 0: the text does not say it. */
 uint64_t dfs_token_life_s(const char *token);

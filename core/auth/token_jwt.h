@@ -25,16 +25,15 @@ uint64_t dfs_jwt_life_s(const char *token);
  *
  * TOKEN_INVALID  bad signature, or a claim that is missing, of another type or too long.
  */
-enum dfs_status dfs_jwt_verify(const char *token, const char *public_pem, struct dfs_claims *ret_claims) DFS_MUST_CHECK;
+enum dfs_status dfs_jwt_verify(const char *token, const char *public_pem, struct dfs_claims *ret_claims);
 
 /* The token's text, terminated, and its length. TOO_LARGE: more than DFS_TOKEN_BYTES_MAX. INTERNAL: the key cannot sign. */
 enum dfs_status dfs_jwt_sign(const struct dfs_claims *claims, const char *kid, const char *private_pem,
-                             char ret_token[DFS_TOKEN_BYTES_MAX + 1], size_t *ret_count) DFS_MUST_CHECK;
+                             char ret_token[DFS_TOKEN_BYTES_MAX + 1], size_t *ret_count);
 
 /* The same with the claim `act`, which names the gateway that acts for the subject. `actor` NULL: without it. */
 enum dfs_status dfs_jwt_sign_for(const struct dfs_claims *claims, const char *actor, const char *kid,
-                                 const char *private_pem, char ret_token[DFS_TOKEN_BYTES_MAX + 1],
-                                 size_t *ret_count) DFS_MUST_CHECK;
+                                 const char *private_pem, char ret_token[DFS_TOKEN_BYTES_MAX + 1], size_t *ret_count);
 
 /* Whether a verified token has the claim `act`. It need not be terminated. */
 bool dfs_jwt_has_actor(const char *token, size_t count);

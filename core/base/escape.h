@@ -17,7 +17,7 @@
 size_t dfs_path_character(const uint8_t *at, size_t left);
 
 /* false: the result would be longer than DFS_PATH_BYTES_MAX. The two may be the same memory. */
-bool dfs_path_escape(const char *local, char ret_stored[DFS_PATH_BYTES_MAX + 1]) DFS_MUST_CHECK;
+[[nodiscard]] bool dfs_path_escape(const char *local, char ret_stored[DFS_PATH_BYTES_MAX + 1]);
 
 /* In place, since the result is never longer. Returns `path`. */
 char *dfs_path_unescape(char *path);

@@ -54,6 +54,6 @@ uint32_t dfs_seal_close(struct dfs_seal *seal, uint32_t number, uint8_t *bytes, 
 
 /* Opens whole chunks, of which the last one may be shorter: what was in them stands at `bytes` afterwards, dfs_seal_plain_bytes(count) bytes. false: one was not
  * sealed with this key as the chunk of this number, or was changed since; the bytes are worth nothing then. */
-bool dfs_seal_open(struct dfs_seal *seal, uint32_t number, uint8_t *bytes, uint32_t count) DFS_MUST_CHECK;
+[[nodiscard]] bool dfs_seal_open(struct dfs_seal *seal, uint32_t number, uint8_t *bytes, uint32_t count);
 
 #endif

@@ -72,14 +72,13 @@
     X(NO_XATTR, 3, "no such extended attribute") \
     X(READ_ONLY, 3, "snapshots are read-only")
 
-enum dfs_status {
+/* The compiler reports every status that is ignored without a cast to void. */
+enum [[nodiscard]] dfs_status {
 #define X(name, exit_code, words) DFS_##name,
     DFS_STATUS_MAP(X)
 #undef X
         DFS_STATUS_COUNT /* not a status */
 };
-
-#define DFS_MUST_CHECK __attribute__((warn_unused_result))
 
 /* "NOT_FOUND"; "?" for a number outside the list. Static memory. */
 const char *dfs_status_name(enum dfs_status status);

@@ -21,12 +21,12 @@ struct client_clone_plan {
 };
 
 /* false: the sum of the lengths and `wanted->offset` exceeds INT64_MAX. Close it in any case. */
-bool dfs_client_plan_init(struct client_clone_plan *plan, const struct dfs_client_clone *wanted) DFS_MUST_CHECK;
+[[nodiscard]] bool dfs_client_plan_init(struct client_clone_plan *plan, const struct dfs_client_clone *wanted);
 void dfs_client_plan_close(struct client_clone_plan *plan);
 
 void dfs_client_plan_copy_nothing(struct client_clone_plan *plan);
 /* false: the range is empty, begins before the last one ends, or ends beyond the clone. */
-bool dfs_client_plan_copy(struct client_clone_plan *plan, uint64_t from, uint64_t to) DFS_MUST_CHECK;
+[[nodiscard]] bool dfs_client_plan_copy(struct client_clone_plan *plan, uint64_t from, uint64_t to);
 
 /* The stored bytes that lie at this offset of the PUT's source, as far as they are contiguous and at most `most`. */
 struct dfs_w_source dfs_client_plan_find(const struct client_clone_plan *plan, uint64_t offset, uint64_t most);

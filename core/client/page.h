@@ -21,7 +21,7 @@ struct client_page {
 };
 
 /* The placements in PUT_PLAN, PUT_PLACED or a newer form of these. false: it is another message, or keys are missing. */
-bool dfs_client_placements(const struct dfs_incoming *in, struct dfs_m_put_placed *ret_placed) DFS_MUST_CHECK;
+[[nodiscard]] bool dfs_client_placements(const struct dfs_incoming *in, struct dfs_m_put_placed *ret_placed);
 
 /* The caller puts the page into its list. */
 struct client_page *dfs_client_page_of_grants(const struct dfs_m_put_placed *m);

@@ -32,7 +32,7 @@ void dfs_client_plans_forget(struct client_plan_cache *cache, const struct dfs_i
 bool dfs_client_plans_have(const struct client_plan_cache *cache, const struct dfs_id *file);
 
 /* The page that has byte `first`, cut to the range first..last. Its lists are valid until the cache changes. */
-bool dfs_client_plans_find(const struct client_plan_cache *cache, const struct dfs_id *file, uint64_t first,
-                           uint64_t last, struct dfs_m_get_plan *ret_plan) DFS_MUST_CHECK;
+[[nodiscard]] bool dfs_client_plans_find(const struct client_plan_cache *cache, const struct dfs_id *file,
+                                         uint64_t first, uint64_t last, struct dfs_m_get_plan *ret_plan);
 
 #endif

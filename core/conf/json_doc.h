@@ -69,8 +69,8 @@ struct dfs_json_node {
  * DFS_OK          *ret_doc is to be freed with dfs_json_doc_free.
  * DFS_BAD_CONFIG  *ret_error says where and why.
  */
-DFS_MUST_CHECK enum dfs_status dfs_json_doc_new(const char *copy_file, const void *bytes, size_t count,
-                                                struct dfs_json_doc **ret_doc, struct dfs_conf_error *ret_error);
+enum dfs_status dfs_json_doc_new(const char *copy_file, const void *bytes, size_t count, struct dfs_json_doc **ret_doc,
+                                 struct dfs_conf_error *ret_error);
 
 /* NULL is fine. */
 void dfs_json_doc_free(struct dfs_json_doc *doc);

@@ -183,13 +183,13 @@ int64_t dfs_spread_at(const struct dfs_spread *spread, uint64_t index);
  * DFS_OK          everything was read.
  * DFS_BAD_CONFIG  reader->error says what and where; the structs hold part of it and should be dropped.
  */
-DFS_MUST_CHECK enum dfs_status dfs_keytable_read(struct dfs_key_reader *reader, const struct dfs_json_node *object,
-                                                 const struct dfs_key_part *parts, size_t parts_count);
+enum dfs_status dfs_keytable_read(struct dfs_key_reader *reader, const struct dfs_json_node *object,
+                                  const struct dfs_key_part *parts, size_t parts_count);
 
 /* Reads one value by one row: for custom keys that pass on a part of their value. `base` is where `offset`
  * counts from. */
-DFS_MUST_CHECK enum dfs_status dfs_key_read(struct dfs_key_reader *reader, const struct dfs_conf_key *row,
-                                            const struct dfs_json_node *node, void *base);
+enum dfs_status dfs_key_read(struct dfs_key_reader *reader, const struct dfs_conf_key *row,
+                             const struct dfs_json_node *node, void *base);
 
 /* Tells `drawn` of the reader which value was drawn: for custom keys that draw by themselves. */
 void dfs_key_tell_drawn(const struct dfs_key_reader *reader, const struct dfs_json_node *node, const json_t *value);
@@ -216,8 +216,8 @@ const struct dfs_conf_key *dfs_keytable_find(const struct dfs_keytable *table, c
  *
  * DFS_BAD_CONFIG  the field is untouched; ret_why, unless NULL, is what stands behind "--option: ".
  */
-DFS_MUST_CHECK enum dfs_status dfs_key_set_text(const struct dfs_conf_key *row, void *base, const char *text,
-                                                bool is_relaxed, struct dfs_why *ret_why);
+enum dfs_status dfs_key_set_text(const struct dfs_conf_key *row, void *base, const char *text, bool is_relaxed,
+                                 struct dfs_why *ret_why);
 
 /* The range that holds, ends included; of a choice its positions, of a flag 0 to 1. */
 void dfs_key_range(const struct dfs_conf_key *row, bool is_relaxed, int64_t *ret_min, int64_t *ret_max);

@@ -30,13 +30,13 @@ void dfs_key_field_put(const struct dfs_conf_key *row, void *field, int64_t valu
 
 /* Each of these returns DFS_OK, or BAD_CONFIG with the reason in ret_why. */
 enum dfs_status dfs_key_check_range(const struct dfs_conf_key *row, bool is_relaxed, int64_t value,
-                                    struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                    struct dfs_why *ret_why);
 /* For numbers, choices and flags. */
 enum dfs_status dfs_key_number_from_text(const struct dfs_conf_key *row, const char *text, int64_t *ret_value,
-                                         struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                         struct dfs_why *ret_why);
 /* `field` NULL only checks. */
 enum dfs_status dfs_key_text_set(const struct dfs_conf_key *row, void *field, const char *text,
-                                 struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                 struct dfs_why *ret_why);
 
 /* `"50ms" to "10m"`, `1 to 9`, `at least "0s"`; "" when nothing is said by it. */
 struct dfs_quoted dfs_key_range_text(const struct dfs_conf_key *row, bool is_relaxed);

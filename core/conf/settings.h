@@ -66,16 +66,16 @@ void dfs_settings_init(struct dfs_settings *settings);
  *
  * DFS_BAD_CONFIG  reader->error says what and where; *settings is not to be used.
  */
-DFS_MUST_CHECK enum dfs_status dfs_settings_read(struct dfs_key_reader *reader, const struct dfs_json_node *object,
-                                                 struct dfs_settings *settings);
+enum dfs_status dfs_settings_read(struct dfs_key_reader *reader, const struct dfs_json_node *object,
+                                  struct dfs_settings *settings);
 
 /*
  * Sets one by name from text, as on a command line.
  *
  * DFS_BAD_CONFIG  nothing was changed; ret_why, unless NULL, says why (an unknown name with the nearest one).
  */
-DFS_MUST_CHECK enum dfs_status dfs_settings_set(struct dfs_settings *settings, const char *name, const char *text,
-                                                bool is_relaxed, struct dfs_why *ret_why);
+enum dfs_status dfs_settings_set(struct dfs_settings *settings, const char *name, const char *text, bool is_relaxed,
+                                 struct dfs_why *ret_why);
 
 /* Two settings that do not go together (for a rule about one, both are the same). */
 struct dfs_settings_conflict {
@@ -90,8 +90,8 @@ struct dfs_settings_conflict {
  *
  * DFS_BAD_CONFIG  *ret_conflict names the first broken rule.
  */
-DFS_MUST_CHECK enum dfs_status dfs_settings_check(const struct dfs_settings *settings, unsigned roles,
-                                                  struct dfs_settings_conflict *ret_conflict);
+enum dfs_status dfs_settings_check(const struct dfs_settings *settings, unsigned roles,
+                                   struct dfs_settings_conflict *ret_conflict);
 
 /* All of them as JSON that reads back to the same struct; a new reference, see dfs_keytable_export. */
 struct json_t *dfs_settings_export(const struct dfs_settings *settings);

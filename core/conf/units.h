@@ -32,12 +32,12 @@ struct dfs_unit_text {
     char text[DFS_UNIT_TEXT_BYTES];
 };
 
-DFS_MUST_CHECK enum dfs_status dfs_duration_parse(const char *text, int64_t *ret_ns, struct dfs_why *ret_why);
-DFS_MUST_CHECK enum dfs_status dfs_size_parse(const char *text, int64_t *ret_bytes, struct dfs_why *ret_why);
-DFS_MUST_CHECK enum dfs_status dfs_rate_parse(const char *text, int64_t *ret_bytes_per_s, struct dfs_why *ret_why);
-DFS_MUST_CHECK enum dfs_status dfs_share_parse(const char *text, int64_t *ret_ppb, struct dfs_why *ret_why);
-DFS_MUST_CHECK enum dfs_status dfs_decimal_parse(const char *text, int64_t *ret_millionths, struct dfs_why *ret_why);
-DFS_MUST_CHECK enum dfs_status dfs_count_parse(const char *text, int64_t *ret_count, struct dfs_why *ret_why);
+enum dfs_status dfs_duration_parse(const char *text, int64_t *ret_ns, struct dfs_why *ret_why);
+enum dfs_status dfs_size_parse(const char *text, int64_t *ret_bytes, struct dfs_why *ret_why);
+enum dfs_status dfs_rate_parse(const char *text, int64_t *ret_bytes_per_s, struct dfs_why *ret_why);
+enum dfs_status dfs_share_parse(const char *text, int64_t *ret_ppb, struct dfs_why *ret_why);
+enum dfs_status dfs_decimal_parse(const char *text, int64_t *ret_millionths, struct dfs_why *ret_why);
+enum dfs_status dfs_count_parse(const char *text, int64_t *ret_count, struct dfs_why *ret_why);
 
 /* Exact, parsed back to the same number; in the unit that makes the number smallest while it stays whole
  * ("1500ms"). */

@@ -49,7 +49,7 @@ uint8_t *dfs_files_save(struct dfs_files *files, size_t *ret_bytes);
 /* Whether dfs_files_restore will accept these bytes, which may be arbitrary, with this configuration. It has no side
  * effects, and ignores config->client. REFUSED: `ret_words` has the reason. */
 enum dfs_status dfs_files_check(const struct dfs_files_config *config, const uint8_t *state, size_t bytes,
-                                char ret_words[DFS_WORDS_BYTES_MAX]) DFS_MUST_CHECK;
+                                char ret_words[DFS_WORDS_BYTES_MAX]);
 
 /* As dfs_files_new. `root` must be as before. The state overrides `is_posix`, `has_writeback_cache`, `follows_loss`
  * and `predecessor`, and includes the last SET_CALLER. NULL: `ret_words` says why it is rejected. */

@@ -27,7 +27,6 @@ void dfs_frame_encode(const struct dfs_frame *frame, uint8_t ret_bytes[DFS_FRAME
 /* OK; or BAD_REQUEST: there is no such message, bytes that must be zero are not, or the message may not have bulk; or
  * TOO_LARGE: more than DFS_FRAME_BODY_BYTES_MAX or DFS_FRAME_BULK_BYTES_MAX. On an error the caller closes the
  * connection. */
-enum dfs_status dfs_frame_decode(const uint8_t bytes[DFS_FRAME_HEADER_BYTES],
-                                 struct dfs_frame *ret_frame) DFS_MUST_CHECK;
+enum dfs_status dfs_frame_decode(const uint8_t bytes[DFS_FRAME_HEADER_BYTES], struct dfs_frame *ret_frame);
 
 #endif

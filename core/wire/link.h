@@ -113,7 +113,7 @@ void dfs_link_send_status(struct dfs_link *link, uint32_t request, enum dfs_stat
  * BAD_REQUEST, TOO_LARGE   the peer sent no valid message. The error is traced (FRAME_BAD). The caller counts it and
  * closes the link.
  */
-enum dfs_status dfs_link_take(struct dfs_link *link, struct dfs_incoming *ret_in) DFS_MUST_CHECK;
+enum dfs_status dfs_link_take(struct dfs_link *link, struct dfs_incoming *ret_in);
 
 /* Stops reading from the connection until dfs_link_unpause. A frame that is already complete can still be taken. */
 void dfs_link_pause(struct dfs_link *link);
@@ -139,7 +139,7 @@ size_t dfs_datagram_encode(uint32_t number, const void *value, struct dfs_mac *m
 /* Decodes header and message of a datagram (only messages without lists). The caller then finds the key by the ids of
  * the message and checks the tag with dfs_datagram_check. */
 enum dfs_status dfs_datagram_decode(const uint8_t *bytes, size_t count, uint32_t *ret_number,
-                                    union dfs_any_message *ret_value) DFS_MUST_CHECK;
+                                    union dfs_any_message *ret_value);
 bool dfs_datagram_check(const uint8_t *bytes, size_t count, struct dfs_mac *mac);
 
 #endif

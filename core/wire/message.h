@@ -170,8 +170,7 @@ size_t dfs_encoded_bytes(const struct dfs_layout *layout, const void *value);
  * *ret_value, and closes the connection.
  * TOO_LARGE    the lists exceed the arena's limit. The caller closes the connection.
  */
-enum dfs_status dfs_decode(const struct dfs_layout *layout, struct dfs_rd *r, struct dfs_arena *arena,
-                           void *ret_value) DFS_MUST_CHECK;
+enum dfs_status dfs_decode(const struct dfs_layout *layout, struct dfs_rd *r, struct dfs_arena *arena, void *ret_value);
 
 /* Prints one line for people: PUT_OPEN{path="a/one" size_bytes=1000000}. It is cut at `room` and always terminated.
  * Secrets are printed as "***". Returns the length. */

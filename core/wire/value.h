@@ -9,6 +9,6 @@
 void *dfs_message_copy(uint32_t number, const void *value);
 
 /* Whether the receiver would accept the message. If not, `ret_reason` names the field and its limit. */
-bool dfs_message_is_valid(uint32_t number, const void *value, char ret_reason[DFS_WORDS_BYTES_MAX]) DFS_MUST_CHECK;
+[[nodiscard]] bool dfs_message_is_valid(uint32_t number, const void *value, char ret_reason[DFS_WORDS_BYTES_MAX]);
 
 #endif

@@ -43,11 +43,11 @@ static inline struct dfs_text dfs_xattrs_view(const struct dfs_xattrs_text *text
 /* Encodes one attribute. BAD_REQUEST: the name has no class. TOO_LARGE: the name is too
  * long. NO_SPACE: name and value exceed DFS_XATTRS_BYTES_MAX. */
 enum dfs_status dfs_xattr_encode(const char *name, const void *value, size_t value_bytes,
-                                 struct dfs_xattrs_text *ret_text) DFS_MUST_CHECK;
+                                 struct dfs_xattrs_text *ret_text);
 
 /* Decodes the first attribute of *rest and advances past it. false: there is none, or it is malformed. */
-bool dfs_xattrs_next(struct dfs_text *rest, struct dfs_xattr *ret_xattr) DFS_MUST_CHECK;
-bool dfs_xattrs_find(struct dfs_text all, const char *name, struct dfs_xattr *ret_xattr) DFS_MUST_CHECK;
+[[nodiscard]] bool dfs_xattrs_next(struct dfs_text *rest, struct dfs_xattr *ret_xattr);
+[[nodiscard]] bool dfs_xattrs_find(struct dfs_text all, const char *name, struct dfs_xattr *ret_xattr);
 
 /* Appends an attribute, which must fit. */
 void dfs_xattrs_append(struct dfs_xattrs_text *text, const struct dfs_xattr *xattr);
@@ -55,6 +55,6 @@ void dfs_xattrs_append(struct dfs_xattrs_text *text, const struct dfs_xattr *xat
 /* Applies a change of one encoded attribute to `all`. EXISTS, NO_XATTR: as the action demands. NO_SPACE: the result
  * would exceed a limit. BAD_REQUEST: `one` is malformed. After NO_XATTR, the result equals `all`. */
 enum dfs_status dfs_xattrs_change(struct dfs_text all, struct dfs_text one, enum dfs_xattr_action action,
-                                  struct dfs_xattrs_text *ret_all) DFS_MUST_CHECK;
+                                  struct dfs_xattrs_text *ret_all);
 
 #endif

@@ -38,6 +38,6 @@ struct dfs_curl {
 };
 
 /* BAD_CONFIG: libcurl is not installed, or lacks something; ret_words says so. It stays loaded until the process ends. */
-enum dfs_status dfs_curl_load(struct dfs_curl *ret_curl, char ret_words[DFS_WORDS_BYTES_MAX]) DFS_MUST_CHECK;
+enum dfs_status dfs_curl_load(struct dfs_curl *ret_curl, char ret_words[DFS_WORDS_BYTES_MAX]);
 
 #endif

@@ -20,7 +20,7 @@ struct dfs_etcd_identity {
 /* BAD_CONFIG: a text cannot be read or the key is not the certificate's; ret_words says which. */
 enum dfs_status dfs_etcd_identity_read(const struct dfs_tls_pem *ca, const struct dfs_tls_pem *certificate,
                                        const struct dfs_tls_pem *key, struct dfs_etcd_identity *ret_identity,
-                                       char ret_words[DFS_WORDS_BYTES_MAX]) DFS_MUST_CHECK;
+                                       char ret_words[DFS_WORDS_BYTES_MAX]);
 
 /* Wipes the key. Harmless on a zeroed one. */
 void dfs_etcd_identity_close(struct dfs_etcd_identity *identity);

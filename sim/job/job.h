@@ -33,13 +33,13 @@ struct sim_source {
 void sim_source_words(const struct sim_source *source, char words[SIM_SOURCE_WORDS_BYTES]);
 
 /* Loads a file; "swarm" where no file of this name is there is the swarm. IO: ret_why. */
-enum dfs_status sim_source_load(struct sim_source *source, const char *file, struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status sim_source_load(struct sim_source *source, const char *file, struct dfs_why *ret_why);
 void sim_source_close(struct sim_source *source);
 
 /* Reads the scenario for a seed. The caller closes it, also after an error. Returns BAD_CONFIG as sim_scenario_read
  * does. A scenario without a name gets that of its file. */
 enum dfs_status sim_source_read(const struct sim_source *source, uint64_t seed, struct sim_scenario *ret_scenario,
-                                struct dfs_conf_error *ret_error) DFS_MUST_CHECK;
+                                struct dfs_conf_error *ret_error);
 
 /* The first line of a recording of `exec`. */
 #define SIM_RECORDING_MAGIC "dfs-sim calls\n"

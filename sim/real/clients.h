@@ -44,7 +44,7 @@ void sim_real_clients_init(struct sim_real_clients *clients, const struct sim_re
 void sim_real_clients_close(struct sim_real_clients *clients);
 
 /* Uploads the files of `holds`, before time 0. DFS_IO: an upload failed, and *ret_why says why. */
-enum dfs_status sim_real_clients_preload(struct sim_real_clients *clients, struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status sim_real_clients_preload(struct sim_real_clients *clients, struct dfs_why *ret_why);
 
 /* Handles commands that have ended, and starts those that are due. */
 void sim_real_clients_step(struct sim_real_clients *clients);

@@ -29,8 +29,7 @@ struct sim_real_daemons {
 /* Starts the cluster of the scenario with its settings. Later commands use its profile. DFS_IO: it did not start,
  * *ret_why says why. Call sim_real_daemons_down in any case: it stops what was started. */
 enum dfs_status sim_real_daemons_up(struct sim_real_daemons *daemons, const struct sim_real_site *site,
-                                    const struct sim_scenario *scenario, struct dfs_why *ret_why)
-    __attribute__((warn_unused_result));
+                                    const struct sim_scenario *scenario, struct dfs_why *ret_why);
 
 /* Stops all daemons that still run, and frees the list. */
 void sim_real_daemons_down(struct sim_real_daemons *daemons);

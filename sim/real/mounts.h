@@ -25,12 +25,10 @@ void sim_real_mount_path(const struct sim_real_site *site, uint32_t number, char
 
 /* Starts nothing, and does not use the site yet. DFS_IO: the scenario needs FUSE, which is unavailable. */
 enum dfs_status sim_real_mounts_init(struct sim_real_mounts *mounts, const struct sim_real_site *site,
-                                     const struct sim_scenario *scenario, struct dfs_why *ret_why)
-    __attribute__((warn_unused_result));
+                                     const struct sim_scenario *scenario, struct dfs_why *ret_why);
 
 /* Mounts the cluster of $DFS_PROFILE. After DFS_IO, nothing is mounted. */
-enum dfs_status sim_real_mounts_up(struct sim_real_mounts *mounts, struct dfs_why *ret_why)
-    __attribute__((warn_unused_result));
+enum dfs_status sim_real_mounts_up(struct sim_real_mounts *mounts, struct dfs_why *ret_why);
 
 /* Returns true, once for each, if a mount process has exited. */
 bool sim_real_mounts_reap(struct sim_real_mounts *mounts, struct dfs_why *ret_why);

@@ -38,8 +38,7 @@ struct sim_real_site {
 
 /* `program` is the name of dfs-sim (argv[0]); the other programs are in its directory. Makes a directory in $TMPDIR or
  * /tmp. DFS_IO: that failed, *ret_why says why. */
-enum dfs_status sim_real_site_open(struct sim_real_site *site, const char *program, struct dfs_why *ret_why)
-    __attribute__((warn_unused_result));
+enum dfs_status sim_real_site_open(struct sim_real_site *site, const char *program, struct dfs_why *ret_why);
 
 /* Removes the directory with all its files. */
 void sim_real_site_close(struct sim_real_site *site);

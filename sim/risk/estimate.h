@@ -85,6 +85,6 @@ double sim_risk_chance(double losses);
 /* Changes the scenario into its sample. BAD_CONFIG: the scenario or the options do not allow an estimate. INTERNAL: a
  * simulation failed. *ret_why explains both. */
 enum dfs_status sim_risk_estimate(struct sim_scenario *scenario, const struct sim_risk_options *options,
-                                  struct sim_risk_estimate *ret_estimate, struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                  struct sim_risk_estimate *ret_estimate, struct dfs_why *ret_why);
 
 #endif

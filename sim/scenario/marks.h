@@ -25,7 +25,6 @@ json_t *sim_marks_json(void);
 unsigned sim_mark_find(const char *name);
 
 /* Checks that the string `node` names one of the first `count` marks. BAD_CONFIG: the reader has the error. */
-enum dfs_status sim_mark_check(struct dfs_key_reader *reader, const struct dfs_json_node *node,
-                               unsigned count) DFS_MUST_CHECK;
+enum dfs_status sim_mark_check(struct dfs_key_reader *reader, const struct dfs_json_node *node, unsigned count);
 
 #endif

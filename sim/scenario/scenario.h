@@ -489,7 +489,7 @@ struct sim_expect *sim_scenario_expect(struct sim_scenario *scenario);
  * BAD_CONFIG: *ret_error has the file, line and key, and what would be right.
  */
 enum dfs_status sim_scenario_read(struct sim_scenario *scenario, const char *file, const void *bytes, size_t count,
-                                  uint64_t seed, struct dfs_conf_error *ret_error) DFS_MUST_CHECK;
+                                  uint64_t seed, struct dfs_conf_error *ret_error);
 
 struct sim_overrides {
     uint32_t metadata; /* servers, whatever the document says; 0: as it says */
@@ -499,16 +499,14 @@ struct sim_overrides {
 
 /* The same, with changes to the cluster. */
 enum dfs_status sim_scenario_read_with(struct sim_scenario *scenario, const char *file, const void *bytes, size_t count,
-                                       uint64_t seed, struct sim_overrides overrides,
-                                       struct dfs_conf_error *ret_error) DFS_MUST_CHECK;
+                                       uint64_t seed, struct sim_overrides overrides, struct dfs_conf_error *ret_error);
 
 /* As sim_scenario_read, but `holds` may be too large to run. */
 enum dfs_status sim_scenario_read_large(struct sim_scenario *scenario, const char *file, const void *bytes,
-                                        size_t count, uint64_t seed, struct dfs_conf_error *ret_error) DFS_MUST_CHECK;
+                                        size_t count, uint64_t seed, struct dfs_conf_error *ret_error);
 
 /* Reads a file, to be freed with dfs_free. IO: it cannot be read, ret_why says why. */
-enum dfs_status sim_file_load(const char *name, char **ret_bytes, size_t *ret_count,
-                              struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status sim_file_load(const char *name, char **ret_bytes, size_t *ret_count, struct dfs_why *ret_why);
 
 /* Returns the language as JSON Schema, a new reference. */
 json_t *sim_scenario_schema(void);

@@ -16,7 +16,7 @@ extern const struct sim_role_gates sim_role_gates[];
 
 /* Checks "machine", "leaves" and "enters" of the trigger in `object`. BAD_CONFIG: the reader has the error. */
 enum dfs_status sim_transition_check(struct dfs_key_reader *reader, const struct dfs_json_node *object,
-                                     const struct sim_trigger *on) DFS_MUST_CHECK;
+                                     const struct sim_trigger *on);
 
 bool sim_transition_matches(const struct sim_trigger *on, const char *machine, const char *from, const char *to);
 

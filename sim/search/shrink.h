@@ -35,6 +35,6 @@ struct sim_shrink {
 
 /* DFS_OK: the output was written. Otherwise *ret_why says what failed. IO: a file. BAD_CONFIG: the scenario cannot be
  * read. NOT_FOUND: the scenario does not fail, or no copy of it does; the record is then kept. */
-enum dfs_status sim_shrink_run(struct sim_shrink *shrink, struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status sim_shrink_run(struct sim_shrink *shrink, struct dfs_why *ret_why);
 
 #endif

@@ -105,7 +105,7 @@ struct sim_why_result {
 
 /* BAD_CONFIG: the scenario is not valid. IO: no processes, memory or time are left. */
 enum dfs_status sim_why(const struct sim_why_options *options, struct sim_why_result *ret_result,
-                        struct dfs_why *ret_why) DFS_MUST_CHECK;
+                        struct dfs_why *ret_why);
 
 /* Tells whether all branches of a point failed in the same way. */
 bool sim_why_all_failed(const struct sim_why_point *point);

@@ -11,7 +11,7 @@
 
 /* Opens a quiet session, whose requests give up after `timeouts` times request_timeout. */
 enum dfs_status cli_host_session_open(const struct control_local *local, unsigned timeouts, struct cli_session *session,
-                                      struct dfs_fault *ret_fault) DFS_MUST_CHECK;
+                                      struct dfs_fault *ret_fault);
 
 /* As cli_session_open, on the host that is configured in `directory`. `deadline` is monotonic; 0: none. */
 int cli_host_session_begin(const char *directory, dfs_time_ns deadline, const char *what, struct cli_session *session);

@@ -13,7 +13,7 @@
 
 /* `row` is a number or choice of dfs_settings_table. BAD_CONFIG: the value is invalid or out of range. */
 enum dfs_status cli_setting_parse(const struct dfs_conf_key *row, const char *typed, int64_t *ret_value,
-                                  struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                  struct dfs_why *ret_why);
 
 /* A value that the leader has reported, as a JSON string. */
 json_t *cli_setting_json(const struct dfs_conf_key *row, uint64_t value);

@@ -19,13 +19,12 @@ struct archive {
 };
 
 /* Reads and replays the whole archive. Always call archive_close afterwards. */
-enum dfs_status archive_open(struct archive *archive, const struct backup_options *options,
-                             struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status archive_open(struct archive *archive, const struct backup_options *options, struct dfs_why *ret_why);
 void archive_close(struct archive *archive);
 
 /* One pass: *ret_from is at the start of the metadata. Always call archive_end afterwards. */
-enum dfs_status archive_begin(struct archive *archive, int *ret_from, struct dfs_why *ret_why) DFS_MUST_CHECK;
-enum dfs_status archive_end(struct archive *archive, enum dfs_status status, struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status archive_begin(struct archive *archive, int *ret_from, struct dfs_why *ret_why);
+enum dfs_status archive_end(struct archive *archive, enum dfs_status status, struct dfs_why *ret_why);
 
 /* false: the stream ends early, or has no valid header here. */
 bool archive_read(int from, void *bytes, size_t count);

@@ -28,15 +28,12 @@ struct bundle {
     struct dfs_daemon_config meta;
 };
 
-enum dfs_status bundle_from_host(struct bundle *bundle, const struct control_local *local,
-                                 struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status bundle_from_host(struct bundle *bundle, const struct control_local *local, struct dfs_why *ret_why);
 /* From copies that an operator has kept, or from an unpacked archive. */
-enum dfs_status bundle_from_directory(struct bundle *bundle, const char *directory,
-                                      struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status bundle_from_directory(struct bundle *bundle, const char *directory, struct dfs_why *ret_why);
 
 /* Whether servers of this cluster could start with the files. */
-enum dfs_status bundle_check(struct bundle *bundle, const struct dfs_id *cluster,
-                             struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status bundle_check(struct bundle *bundle, const struct dfs_id *cluster, struct dfs_why *ret_why);
 void bundle_close(struct bundle *bundle);
 
 #endif

@@ -6,9 +6,9 @@
 #include "core/conf/text.h"
 
 /* EXISTS: a server is still running, or a data directory cannot be renamed. Changes nothing. */
-enum dfs_status former_check(const char *config_dir, const char *data_dir, struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status former_check(const char *config_dir, const char *data_dir, struct dfs_why *ret_why);
 
 /* Renames the configurations, identities and data directories. After an interruption, it renames the remaining ones. */
-enum dfs_status former_set_aside(const char *config_dir, const char *data_dir, struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status former_set_aside(const char *config_dir, const char *data_dir, struct dfs_why *ret_why);
 
 #endif

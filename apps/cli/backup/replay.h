@@ -23,10 +23,9 @@ struct replay {
 };
 
 /* Checks the bundle, and creates an empty server with its secrets and settings. */
-enum dfs_status replay_open(struct replay *replay, struct bundle *bundle, struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status replay_open(struct replay *replay, struct bundle *bundle, struct dfs_why *ret_why);
 /* Calls replay_open with the backup's cluster, and replays all of it. */
-enum dfs_status replay_run(struct replay *replay, int from, struct bundle *bundle,
-                           struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status replay_run(struct replay *replay, int from, struct bundle *bundle, struct dfs_why *ret_why);
 void replay_close(struct replay *replay);
 
 #endif

@@ -30,6 +30,6 @@ struct backup_taken {
  * synced. If the server restarts or fails over, a backup to a file starts over. Closes the session.
  */
 enum dfs_status backup_take(struct cli_session *session, const struct backup_target *target,
-                            struct backup_taken *ret_taken) DFS_MUST_CHECK;
+                            struct backup_taken *ret_taken);
 
 #endif

@@ -39,11 +39,10 @@ int host_disks_add(struct host_disks *disks, const struct cli_options *cli, cons
 void host_disks_close(struct host_disks *disks);
 
 /* Finds out what each disk holds, and names it. It changes nothing. */
-enum dfs_status host_disks_examine(struct host_disks *disks, const char *config_dir,
-                                   struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status host_disks_examine(struct host_disks *disks, const char *config_dir, struct dfs_why *ret_why);
 /* WRONG_CLUSTER: a disk has the store of another cluster. A zero ID stands for a cluster that does not exist yet. */
 enum dfs_status host_disks_check_cluster(const struct host_disks *disks, const struct dfs_id *cluster,
-                                         struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                         struct dfs_why *ret_why);
 
 static inline bool host_disk_needs_certificate(const struct host_disk *disk)
 {

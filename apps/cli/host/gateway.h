@@ -19,7 +19,7 @@ struct host_gateway {
 bool host_gateway_is_configured(const char *config_dir);
 
 /* Checks the options, and that the gateway is installed. It changes nothing. */
-enum dfs_status host_gateway_check(const struct host_gateway *gateway, struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status host_gateway_check(const struct host_gateway *gateway, struct dfs_why *ret_why);
 
 /* Logs in with the account, and writes the profile and s3.json. Returns the exit code. */
 int host_gateway_configure(const struct host_gateway *gateway, const char *account, const char *password);

@@ -20,6 +20,6 @@ void host_invite_address(const char *name, unsigned port, char ret_text[DFS_ADDR
  * be the owner of the files. *ret_invitation has "token", "fingerprint", "address" and "join", which is the whole line.
  */
 enum dfs_status host_invite(const struct control_local *local, const char *address, json_t *take_record,
-                            uint64_t life_s, json_t **ret_invitation, struct dfs_why *ret_why) DFS_MUST_CHECK;
+                            uint64_t life_s, json_t **ret_invitation, struct dfs_why *ret_why);
 
 #endif

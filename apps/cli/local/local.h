@@ -66,15 +66,15 @@ void local_close(struct local_cluster *cluster);
 char *local_path(const struct local_cluster *cluster, const char *name, const char *suffix);
 
 /* NOT_FOUND: there is no cluster. BAD_CONFIG: ret_why says what is wrong with it. */
-enum dfs_status local_load(struct local_cluster *cluster, struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status local_load(struct local_cluster *cluster, struct dfs_why *ret_why);
 /* Loads the cluster whose directory contains the file `profile`. false: there is none. Close it in any case. */
 bool local_load_owner(const char *profile, struct local_cluster *ret_cluster);
 
-enum dfs_status local_save(const struct local_cluster *cluster, struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status local_save(const struct local_cluster *cluster, struct dfs_why *ret_why);
 
 /* Finds `count` consecutive free ports. No other `dfs local up` chooses any until local_release_ports. */
 enum dfs_status local_choose_ports(struct local_cluster *cluster, unsigned count, unsigned *ret_first,
-                                   struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                   struct dfs_why *ret_why);
 void local_release_ports(struct local_cluster *cluster);
 
 size_t local_count(const struct local_cluster *cluster, enum dfs_role role);
@@ -84,13 +84,11 @@ const char *local_role_name(const struct local_daemon *daemon);
 
 /* Makes all files of a cluster and the account "admin", but starts no process. Overwrites the files of a failed
  * attempt. */
-enum dfs_status local_make(struct local_cluster *cluster, unsigned data, unsigned metadata,
-                           struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status local_make(struct local_cluster *cluster, unsigned data, unsigned metadata, struct dfs_why *ret_why);
 
 /* Writes KEY=VALUE into the configuration of each daemon that knows this key, and into the profile if `dfs` knows it.
  * BAD_USAGE: there is no such key, or the value is out of range. */
-enum dfs_status local_configure(const struct local_cluster *cluster, const char *pair,
-                                struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status local_configure(const struct local_cluster *cluster, const char *pair, struct dfs_why *ret_why);
 
 /* Returns the process of a daemon; 0: it does not run. */
 pid_t local_pid(const struct local_cluster *cluster, const struct local_daemon *daemon);
@@ -100,7 +98,7 @@ bool local_is_running(const struct local_cluster *cluster); /* any of its daemon
 bool local_is_new(const struct local_cluster *cluster);
 
 /* Makes a new cluster start with the recommended settings, even if a later attempt lacks the option. */
-enum dfs_status local_mark_recommended(const struct local_cluster *cluster, struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status local_mark_recommended(const struct local_cluster *cluster, struct dfs_why *ret_why);
 /* false once the cluster is complete. */
 bool local_is_marked_recommended(const struct local_cluster *cluster);
 
@@ -110,6 +108,6 @@ void local_mark_complete(const struct local_cluster *cluster);
 
 /* Starts the daemon's program, which is in the directory of this program. */
 enum dfs_status local_start(const struct local_cluster *cluster, struct local_daemon *daemon, bool faults,
-                            struct dfs_why *ret_why) DFS_MUST_CHECK;
+                            struct dfs_why *ret_why);
 
 #endif

@@ -17,6 +17,6 @@ char *local_etcd_urls(const struct local_cluster *cluster, bool peers);
 
 /* Writes NAME.json for a member. It holds absolute paths, so it is written anew at each start. */
 enum dfs_status local_etcd_configure(const struct local_cluster *cluster, const struct local_daemon *etcd,
-                                     struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                     struct dfs_why *ret_why);
 
 #endif

@@ -24,7 +24,7 @@ struct local_s3_key {
 struct local_daemon *local_s3_find(struct local_cluster *cluster);
 
 /* From DFS_S3_ACCESS_KEY and DFS_S3_SECRET_KEY; empty if neither is set. BAD_USAGE: only one is, or it is too long. */
-enum dfs_status local_s3_key_from_environment(struct local_s3_key *ret_key, struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status local_s3_key_from_environment(struct local_s3_key *ret_key, struct dfs_why *ret_why);
 
 /*
  * Adds the gateway if there is none, and brings its files up to date. The auth server must be running.
@@ -33,7 +33,7 @@ enum dfs_status local_s3_key_from_environment(struct local_s3_key *ret_key, stru
  * *ret_has_changed: a running gateway has to be restarted.
  */
 enum dfs_status local_s3_prepare(struct local_cluster *cluster, const struct dfs_addr *listen, struct local_s3_key *key,
-                                 bool *ret_has_changed, struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                 bool *ret_has_changed, struct dfs_why *ret_why);
 
 bool local_s3_is_ready(const struct local_daemon *gateway);
 

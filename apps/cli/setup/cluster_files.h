@@ -15,14 +15,13 @@ struct cluster_files {
 };
 
 /* Reads the configuration. The caller frees files->config with json_decref. */
-enum dfs_status cluster_files_read(struct cluster_files *files, struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status cluster_files_read(struct cluster_files *files, struct dfs_why *ret_why);
 
 /* Copies the file that `key` of the configuration names. `usual`: the file without the key; NULL: then there is none. */
 enum dfs_status cluster_files_copy(const struct cluster_files *files, const char *key, const char *name,
-                                   const char *usual, struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                   const char *usual, struct dfs_why *ret_why);
 
 /* Makes the certificate, and writes the configuration with it. */
-enum dfs_status cluster_files_write(const struct cluster_files *files, enum dfs_role role,
-                                    struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status cluster_files_write(const struct cluster_files *files, enum dfs_role role, struct dfs_why *ret_why);
 
 #endif

@@ -21,10 +21,10 @@ enum control_standing { CONTROL_STRANGER, CONTROL_MEMBER, CONTROL_FORMER };
 
 /* These change nothing, and use only the fingerprint of the token, which may be of any kind. */
 enum dfs_status control_join_standing(const struct control_join_options *options, enum control_standing *ret_standing,
-                                      struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                      struct dfs_why *ret_why);
 /* Whether this host has etcd, empty directories and free ports. */
 enum dfs_status control_join_check(const struct control_join_options *options, enum control_standing standing,
-                                   struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                   struct dfs_why *ret_why);
 
 /* Returns 0, or why no server could listen there. */
 int control_bind_error(const struct dfs_addr *addr);

@@ -26,8 +26,7 @@ struct join_token {
 };
 
 /* The fingerprint of the root CA, which is the last certificate in this file. BAD_CONFIG: there is none. */
-enum dfs_status fingerprint_of_file(const char *file, char ret_text[FINGERPRINT_TEXT_BYTES],
-                                    struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status fingerprint_of_file(const char *file, char ret_text[FINGERPRINT_TEXT_BYTES], struct dfs_why *ret_why);
 
 /* Reads 64 hexadecimal digits; colons between them are fine. */
 bool fingerprint_parse(const char *text, uint8_t ret_fingerprint[DFS_FINGERPRINT_BYTES]);
@@ -38,25 +37,24 @@ int join_token_make(const char *auth_config, const char *life, const char *finge
                     bool has_last_replicas, char ret_token[JOIN_TOKEN_BYTES]);
 
 /* BAD_USAGE: it is none, or only a part of one. */
-enum dfs_status join_token_parse(const char *text, struct join_token *ret_token,
-                                 struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status join_token_parse(const char *text, struct join_token *ret_token, struct dfs_why *ret_why);
 
 /* WRONG_CLUSTER: the directory has the CA of another cluster than the token's. */
 enum dfs_status join_token_check_cluster(const struct join_token *token, const char *config_dir,
-                                         struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                         struct dfs_why *ret_why);
 
 /* "HOST" or "HOST:PORT" as HOST:PORT, with `step` added to the port (metadata's is auth's and one). BAD_USAGE: neither. */
 enum dfs_status cluster_address(const char *typed, unsigned step, char ret_text[DFS_ADDRESS_TEXT_BYTES],
-                                struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                struct dfs_why *ret_why);
 
 /* The same for each of "HOST,HOST". */
 enum dfs_status cluster_addresses(const char *typed, unsigned step, char ret_text[DFS_ADDRESS_LIST_BYTES],
-                                  struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                  struct dfs_why *ret_why);
 
 struct dfs_ca_fetched;
 
 /* Gets the CA with this fingerprint from the first of these auth servers that has it: "HOST:PORT,HOST:PORT". The statuses are those of dfs_ca_fetch. */
 enum dfs_status cluster_ca(const char *servers, const uint8_t fingerprint[DFS_FINGERPRINT_BYTES],
-                           struct dfs_ca_fetched *ret_ca, struct dfs_why *ret_why) DFS_MUST_CHECK;
+                           struct dfs_ca_fetched *ret_ca, struct dfs_why *ret_why);
 
 #endif

@@ -25,7 +25,7 @@ struct subject {
 int subject_run(struct subject *subject, int argc, char **argv);
 
 /* Both print why they fail: the snapshot of this name, or the one that the path leads into, hides a protected one. */
-bool subject_open(const struct subject *subject, const char *name, struct dfs_sync_tree *ret_tree) DFS_MUST_CHECK;
-bool subject_check_path(const struct remote *remote, const char *path) DFS_MUST_CHECK;
+[[nodiscard]] bool subject_open(const struct subject *subject, const char *name, struct dfs_sync_tree *ret_tree);
+[[nodiscard]] bool subject_check_path(const struct remote *remote, const char *path);
 
 #endif

@@ -23,7 +23,7 @@ struct dfs_auth_at {
  */
 enum dfs_status dfs_ask_auth(const struct dfs_auth_at *at, uint32_t number, const void *body,
                              void (*take)(void *ctx, const struct dfs_auth_client_answer *answer), void *ctx,
-                             struct dfs_why *ret_why) DFS_MUST_CHECK;
+                             struct dfs_why *ret_why);
 
 struct dfs_enrolled {
     struct dfs_id cluster;
@@ -34,6 +34,6 @@ struct dfs_enrolled {
 /* Gets the certificate of a node for this public key (PEM). `token` and `secret` are those of a join token, both "" to
  * renew the certificate of `at`. Errors as above. */
 enum dfs_status dfs_enroll(const struct dfs_auth_at *at, const char *token, const char *secret, const char *public_key,
-                           struct dfs_enrolled *ret_enrolled, struct dfs_why *ret_why) DFS_MUST_CHECK;
+                           struct dfs_enrolled *ret_enrolled, struct dfs_why *ret_why);
 
 #endif

@@ -13,7 +13,7 @@
 /* Reads the CA that signs. The caller closes it. BAD_CONFIG: a file cannot be read, or key and certificate do not fit. */
 struct dfs_cert;
 enum dfs_status dfs_authority_read(const struct dfs_daemon_config *config, struct dfs_cert *ret_ca,
-                                   struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                   struct dfs_why *ret_why);
 
 /* The setting certificate_lifetime. `config` NULL: its default. */
 uint64_t dfs_authority_lifetime_s(const struct dfs_daemon_config *config);

@@ -13,6 +13,6 @@
  * BAD_CONFIG, or the status of a file that cannot be read: ret_why says what is wrong, and never quotes a private key.
  */
 enum dfs_status dfs_recipient_parse(const char *typed, char ret_keys[DFS_RECIPIENT_BYTES_MAX + 1],
-                                    struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                    struct dfs_why *ret_why);
 
 #endif

@@ -30,15 +30,15 @@ struct dfs_restored {
  * Also NOT_FOUND, DENIED, NO_SPACE and IO.
  */
 enum dfs_status dfs_restore_backup(const char *from, const char *directory, struct dfs_restored *ret_restored,
-                                   struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                   struct dfs_why *ret_why);
 
 /* The same from a descriptor, which stays open. `from` names it in messages. */
 enum dfs_status dfs_restore_stream(int source, const char *from, const char *directory,
-                                   struct dfs_restored *ret_restored, struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                   struct dfs_restored *ret_restored, struct dfs_why *ret_why);
 
 /* As dfs_restore_backup. A copy of a shared journal is continued with the batches in the file `newer`, unless NULL. */
 enum dfs_status dfs_restore_mirror(const char *from, const char *newer, const char *directory,
-                                   struct dfs_restored *ret_restored, struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                   struct dfs_restored *ret_restored, struct dfs_why *ret_why);
 
 /* Deletes a directory that a restore has just created, as far as possible. */
 void dfs_restore_discard(const char *directory);

@@ -30,36 +30,35 @@ struct control_route control_route_to(const struct control_local *local, const s
 
 /* After OK, the caller releases *ret_reply. UNREACHABLE, TIMEOUT: the outcome is unknown. */
 enum dfs_status control_ask(const struct control_route *route, json_t *take_request, json_t **ret_reply,
-                            struct dfs_why *ret_why) DFS_MUST_CHECK;
+                            struct dfs_why *ret_why);
 
 /* For commands: pauses and returns true if `status` may be due to a failover, until CONTROL_RETRY_NS after `began`. */
 bool control_pause_for_retry(enum dfs_status status, dfs_time_ns began);
 
 /* Looks for the leader among `hosts`, and replaces them with its list. */
 enum dfs_status control_fetch_hosts(const struct control_local *local, struct control_hosts *hosts,
-                                    struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                    struct dfs_why *ret_why);
 /* Asks the leader of `hosts` for its data servers. `server` is valid during the call of `take`. */
 enum dfs_status control_each_data_server(const struct control_local *local, const struct control_hosts *hosts,
                                          void (*take)(void *ctx, const struct dfs_w_server *server, uint32_t flags),
-                                         void *ctx, struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                         void *ctx, struct dfs_why *ret_why);
 
 /* Counts the blocks whose last intact replica may be on this data server. The leader examines all blocks for that. */
 enum dfs_status control_count_loss(const struct control_local *local, const struct control_hosts *hosts,
-                                   const struct dfs_id *node, uint64_t *ret_blocks,
-                                   struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                   const struct dfs_id *node, uint64_t *ret_blocks, struct dfs_why *ret_why);
 /* Advances the revision. PRECONDITION_FAILED: the list was changed since it was fetched, or the new primary auth
  * server is not ready yet. */
 enum dfs_status control_store_hosts(const struct control_local *local, struct control_hosts *hosts,
-                                    struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                    struct dfs_why *ret_why);
 enum dfs_status control_hand_over(const struct control_local *local, const struct control_hosts *hosts, int to,
-                                  struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                  struct dfs_why *ret_why);
 
 /* The setting backup_recipient, for age. It exists while this host's agent takes nightly backups. */
 #define CONTROL_BACKUP_KEYS_FILE "backup.keys"
 
 /* Reads the setting backup_recipient from the metadata server at `to`. */
 enum dfs_status control_fetch_recipient(const struct control_local *local, struct dfs_addr to,
-                                        char ret_keys[DFS_RECIPIENT_BYTES_MAX + 1]) DFS_MUST_CHECK;
+                                        char ret_keys[DFS_RECIPIENT_BYTES_MAX + 1]);
 /* Nothing happens if the metadata server at `to` is not the leader. */
 void control_report_service(const struct control_local *local, struct dfs_addr to,
                             const struct dfs_m_report_service *report);

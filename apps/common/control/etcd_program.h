@@ -8,7 +8,7 @@
 #include <limits.h>
 #include <sys/types.h>
 
-#define CONTROL_SERIES(major, minor) ((major)*1000u + (minor))
+#define CONTROL_SERIES(major, minor) ((major) * 1000u + (minor))
 
 struct control_release {
     unsigned series; /* CONTROL_SERIES; 0: not known */
@@ -24,7 +24,7 @@ struct control_etcd {
 struct control_release control_release_of(const char *text);
 
 /* Looks in PATH, and runs the program to learn its release. BAD_CONFIG: it is missing, broken or too old. */
-enum dfs_status control_find_etcd(struct control_etcd *ret_etcd, struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status control_find_etcd(struct control_etcd *ret_etcd, struct dfs_why *ret_why);
 
 #define CONTROL_ETCD_VARIABLES 2
 

@@ -29,11 +29,11 @@ bool control_secret_matches(json_t *record, struct dfs_text secret);
 
 /* Stores a record with these further members, and deletes expired ones. *ret_token gets "ID.SECRET". */
 enum dfs_status host_token_create(const char *directory, json_t *take_record, uint64_t life_s, json_t **ret_token,
-                                  struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                  struct dfs_why *ret_why);
 
 /* Returns a new reference to the record. NULL: there is no such token, or it has expired. */
 json_t *host_token_find(const char *directory, struct dfs_text id, struct dfs_text secret);
-enum dfs_status host_token_update(const char *directory, json_t *record, struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status host_token_update(const char *directory, json_t *record, struct dfs_why *ret_why);
 
 /* The number of tokens that have not expired. */
 unsigned host_token_count(const char *directory);
@@ -42,7 +42,6 @@ unsigned host_token_revoke_all(const char *directory);
 
 /* All gateways with an account share its password, so each control host derives it from the root secret. */
 enum dfs_status host_token_gateway_password(const struct control_local *local, const char *account,
-                                            char ret_password[DFS_SECRET_TEXT_BYTES],
-                                            struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                            char ret_password[DFS_SECRET_TEXT_BYTES], struct dfs_why *ret_why);
 
 #endif

@@ -50,20 +50,18 @@ json_t *control_read_json(const char *directory, const char *name);
 json_t *control_read_text(const char *path);
 
 /* These replace the file atomically, unless it has this content already. */
-enum dfs_status control_write_text(const char *directory, const char *name, const char *text,
-                                   struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status control_write_text(const char *directory, const char *name, const char *text, struct dfs_why *ret_why);
 enum dfs_status control_write_json(const char *directory, const char *name, json_t *take_value,
-                                   struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                   struct dfs_why *ret_why);
 
 /* Renames the path to PATH.old-TIME, if it exists. */
-enum dfs_status control_set_aside(const char *path, struct dfs_why *ret_why) DFS_MUST_CHECK;
-enum dfs_status control_sync_directory(const char *path, struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status control_set_aside(const char *path, struct dfs_why *ret_why);
+enum dfs_status control_sync_directory(const char *path, struct dfs_why *ret_why);
 
 /* Without CONTROL_HOST_FILE, the result describes the first host of a cluster. The caller keeps `directory`. */
-enum dfs_status control_local_read(const char *directory, struct control_local *ret_local,
-                                   struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status control_local_read(const char *directory, struct control_local *ret_local, struct dfs_why *ret_why);
 /* Writes CONTROL_HOST_FILE. */
-enum dfs_status control_local_write(const struct control_local *local, struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status control_local_write(const struct control_local *local, struct dfs_why *ret_why);
 
 /* The list's entry for a first host that others reach at this IP address. */
 struct control_host control_local_entry(const struct control_local *local, struct dfs_addr addr);
@@ -72,10 +70,10 @@ struct control_host control_local_entry(const struct control_local *local, struc
 void control_cached_hosts(const char *directory, struct control_hosts *ret_hosts);
 
 /* REFUSED, naming the primary's host: this host was removed, or is being removed. */
-enum dfs_status control_check_member(const char *directory, struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status control_check_member(const char *directory, struct dfs_why *ret_why);
 /* The same if `hosts` names another host as the primary. */
 enum dfs_status control_check_primary(const char *directory, const struct control_hosts *hosts,
-                                      struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                      struct dfs_why *ret_why);
 
 /* Whether the agent manages this host together with others. */
 bool control_has_peers(const char *directory);

@@ -17,7 +17,7 @@ void control_moves_apply(const char *directory, struct control_hosts *hosts);
 
 /* Notes that `host`, from a corrected list, now has the IP address of `to`. Any thread of the agent may call these. */
 enum dfs_status control_moves_record(const char *directory, const struct control_host *host, const struct dfs_addr *to,
-                                     struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                     struct dfs_why *ret_why);
 /* Call it once the journal and etcd have all addresses of `hosts`. */
 void control_moves_forget(const char *directory, const struct control_hosts *hosts);
 

@@ -68,22 +68,19 @@ struct dfs_daemon_config {
  * BAD_CONFIG   ret_error->text is the whole line to print.
  */
 enum dfs_status dfs_config_read(const char *file, enum dfs_role role, struct dfs_daemon_config *ret_config,
-                                struct dfs_conf_error *ret_error) DFS_MUST_CHECK;
+                                struct dfs_conf_error *ret_error);
 
 /* Two steps of that, for other programs. The caller frees *ret_doc. `path`, the value of the key `name`, has
  * DFS_CONFIG_PATH_BYTES and stays empty if it is. */
-enum dfs_status dfs_config_load(const char *file, struct dfs_json_doc **ret_doc,
-                                struct dfs_conf_error *ret_error) DFS_MUST_CHECK;
-enum dfs_status dfs_config_place(const char *file, const char *name, char *path,
-                                 struct dfs_conf_error *ret_error) DFS_MUST_CHECK;
+enum dfs_status dfs_config_load(const char *file, struct dfs_json_doc **ret_doc, struct dfs_conf_error *ret_error);
+enum dfs_status dfs_config_place(const char *file, const char *name, char *path, struct dfs_conf_error *ret_error);
 
 /* Prints the keys for --help-config. */
 void dfs_config_help(enum dfs_role role);
 
 /* Fills in cluster and node id from the certificate, where the file gave none. BAD_CONFIG: the certificate names no
  * node of this role, or another cluster or node than the file. */
-enum dfs_status dfs_config_identify(struct dfs_daemon_config *config, enum dfs_role role,
-                                    struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status dfs_config_identify(struct dfs_daemon_config *config, enum dfs_role role, struct dfs_why *ret_why);
 
 /* For connect_ms of a host: a little less than the machine waits, since the host knows why a connection does not open. */
 unsigned dfs_config_connect_ms(const struct dfs_settings *settings);

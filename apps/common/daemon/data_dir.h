@@ -16,8 +16,7 @@
  *
  * BAD_CONFIG   ret_why says what is there, and what to do.
  */
-enum dfs_status dfs_data_dir_begin(const char *directory, bool is_new, bool only_looks,
-                                   struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status dfs_data_dir_begin(const char *directory, bool is_new, bool only_looks, struct dfs_why *ret_why);
 
 /* The data server whose store this is. false: the directory has no intact marker. */
 bool dfs_data_dir_owner(const char *directory, struct dfs_id *ret_node);

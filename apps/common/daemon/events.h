@@ -16,7 +16,7 @@ struct dfs_events;
 
 /* Appends to the file. BAD_CONFIG: it cannot be opened; ret_why says why. */
 enum dfs_status dfs_events_open(const char *path, enum dfs_role role, const struct dfs_id *self,
-                                struct dfs_events **ret_events, struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                struct dfs_events **ret_events, struct dfs_why *ret_why);
 void dfs_events_close(struct dfs_events *events); /* NULL is fine */
 
 /* Writes each line with one write(), so that a killed process leaves only whole lines. */

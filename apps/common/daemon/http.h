@@ -44,20 +44,18 @@ struct dfs_http_site {
  */
 enum dfs_status dfs_http_open(const struct dfs_addr *addr, struct dfs_real *real, dfs_ask_start make_answer, void *ctx,
                               const struct dfs_http_site *site, void *const *machine, struct dfs_http **ret_http,
-                              struct dfs_why *ret_why) DFS_MUST_CHECK;
+                              struct dfs_why *ret_why);
 
 /*
  * Opens the shared listener, on the same port at another or a wildcard address. UNAVAILABLE: ret_why has the reason.
  * Closing it drops its connections, and waits for their requests: never do that on the thread of a running loop.
  * One thread at a time may call these two.
  */
-enum dfs_status dfs_http_share(struct dfs_http *http, const struct dfs_addr *addr,
-                               struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status dfs_http_share(struct dfs_http *http, const struct dfs_addr *addr, struct dfs_why *ret_why);
 void dfs_http_unshare(struct dfs_http *http);
 
 /* Opens a listening socket for libmicrohttpd. UNAVAILABLE: the address is in use. BAD_CONFIG: it cannot be bound. */
-enum dfs_status dfs_http_listen(const struct dfs_addr *addr, bool may_overlap, int *ret_fd,
-                                struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status dfs_http_listen(const struct dfs_addr *addr, bool may_overlap, int *ret_fd, struct dfs_why *ret_why);
 
 void dfs_http_close(struct dfs_http *http); /* NULL is fine; call it after dfs_real_end */
 

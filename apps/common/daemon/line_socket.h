@@ -18,7 +18,7 @@ struct dfs_line_socket;
 
 /* BAD_CONFIG: the path cannot be bound; ret_why says why. Replaces an old socket that no process serves. */
 enum dfs_status dfs_line_socket_open(const char *path, struct dfs_real *real, dfs_ask_start start, void *ctx,
-                                     struct dfs_line_socket **ret_socket, struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                     struct dfs_line_socket **ret_socket, struct dfs_why *ret_why);
 
 /* NULL is fine. Call it after the loop has ended (dfs_real_end), so that no line still waits for the loop. Removes the
  * path. */
@@ -30,6 +30,6 @@ void dfs_line_socket_close(struct dfs_line_socket *at);
  * UNREACHABLE: nobody serves the path. IO, TIMEOUT: it did not answer. ret_why says which.
  */
 enum dfs_status dfs_line_socket_ask(const char *path, const char *line, unsigned timeout_ms,
-                                    struct dfs_conf_text *ret_reply, struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                    struct dfs_conf_text *ret_reply, struct dfs_why *ret_why);
 
 #endif

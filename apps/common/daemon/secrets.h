@@ -31,16 +31,14 @@ struct dfs_data_secrets {
 /* Messages name the file and the line, and never what stands in it. */
 
 /* BAD_CONFIG: the file cannot be read, or is not 64 hex digits. */
-enum dfs_status dfs_root_secret_read(const char *file, struct dfs_key *ret_key, struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status dfs_root_secret_read(const char *file, struct dfs_key *ret_key, struct dfs_why *ret_why);
 
 /* OK without any secret if there is no file. BAD_CONFIG: the file cannot be read, or a line is wrong. */
-enum dfs_status dfs_data_secrets_read(const char *file, struct dfs_data_secrets *ret_secrets,
-                                      struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status dfs_data_secrets_read(const char *file, struct dfs_data_secrets *ret_secrets, struct dfs_why *ret_why);
 
 /* Appends the secrets that are new in the file. BAD_CONFIG: the file is invalid or contradicts `secrets`, which then stay
  * unchanged. */
-enum dfs_status dfs_data_secrets_extend(const char *file, struct dfs_data_secrets *secrets,
-                                        struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status dfs_data_secrets_extend(const char *file, struct dfs_data_secrets *secrets, struct dfs_why *ret_why);
 
 /* Reads the number of a data secret. false: the text is not a number from 1 to DFS_DATA_SECRET_MAX. */
 bool dfs_data_secret_number_read(const char *text, size_t count, uint32_t *ret_number);

@@ -23,7 +23,7 @@ bool dfs_file_trusts_root_only(void);
  *
  * NOT_FOUND, IO, DENIED (also by dfs_file_trust_root_only)   ret_why, unless NULL, has "PATH: reason".
  */
-enum dfs_status dfs_file_open(const char *path, int *ret_fd, struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status dfs_file_open(const char *path, int *ret_fd, struct dfs_why *ret_why);
 
 /* Writes all `count` bytes, with as many calls as needed. Returns 0 or errno. */
 int dfs_file_write_all(int fd, const void *bytes, size_t count);
@@ -34,15 +34,14 @@ int dfs_file_write_all(int fd, const void *bytes, size_t count);
  * NOT_FOUND, DENIED, IO, TOO_LARGE (over bytes_max)   ret_why, unless NULL, has "PATH: reason".
  */
 enum dfs_status dfs_file_read(const char *path, size_t bytes_max, char **ret_bytes, size_t *ret_count,
-                              struct dfs_why *ret_why) DFS_MUST_CHECK;
+                              struct dfs_why *ret_why);
 
 /* Writes a temporary file beside it, syncs and renames it. After a crash the file is therefore the old or the new one.
  * Follows a link. Errors as above. */
-enum dfs_status dfs_file_write(const char *path, const void *bytes, size_t count, mode_t mode,
-                               struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status dfs_file_write(const char *path, const void *bytes, size_t count, mode_t mode, struct dfs_why *ret_why);
 
 /* Makes a directory and its parents. OK if it exists. */
-enum dfs_status dfs_directory_make(const char *path, mode_t mode, struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status dfs_directory_make(const char *path, mode_t mode, struct dfs_why *ret_why);
 
 /* true: everybody on this host can read the file. */
 bool dfs_file_is_public(const char *path);

@@ -17,13 +17,11 @@
  * BAD_USAGE: it is empty or too long, the two differ, or the file cannot be read. ret_why says which.
  */
 enum dfs_status dfs_password_read(const char *file, const char *prompt, bool twice,
-                                  char ret_password[DFS_PASSWORD_BYTES_MAX + 1],
-                                  struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                  char ret_password[DFS_PASSWORD_BYTES_MAX + 1], struct dfs_why *ret_why);
 
 /* The same for a password that is being set. It drops a byte order mark, and warns of white space at the end. Logins
  * send the mark, because earlier releases made it part of the password; the auth server also tries without it. */
 enum dfs_status dfs_password_read_new(const char *file, const char *prompt, bool twice,
-                                      char ret_password[DFS_PASSWORD_BYTES_MAX + 1],
-                                      struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                      char ret_password[DFS_PASSWORD_BYTES_MAX + 1], struct dfs_why *ret_why);
 
 #endif

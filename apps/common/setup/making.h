@@ -35,16 +35,16 @@ const char *making_wildcard(const char *address);
 
 /* Each writes the file DIRECTORY/NAMESUFFIX, which only its owner may read. */
 enum dfs_status making_text(const char *directory, const char *name, const char *suffix, const char *text,
-                            struct dfs_why *ret_why) DFS_MUST_CHECK;
+                            struct dfs_why *ret_why);
 enum dfs_status making_json(const char *directory, const char *name, const char *suffix, json_t *take_value,
-                            struct dfs_why *ret_why) DFS_MUST_CHECK;
+                            struct dfs_why *ret_why);
 /* Writes NAME.pem and NAME.key. */
 enum dfs_status making_cert(const char *directory, const char *name, const struct dfs_cert *cert,
-                            struct dfs_why *ret_why) DFS_MUST_CHECK;
+                            struct dfs_why *ret_why);
 /* Fills in a secret that nobody can guess, as hex digits. */
 void making_secret(char ret_text[DFS_SECRET_TEXT_BYTES]);
 /* Writes root.secret, and data.secrets with the first data secret. */
-enum dfs_status making_secrets(const char *directory, struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status making_secrets(const char *directory, struct dfs_why *ret_why);
 
 /* Runs a program of dfs and waits for its end. `input` is its standard input; NULL: none. Its messages go to standard error.
  * Returns the exit code; 127: it could not be started. */

@@ -15,13 +15,12 @@
 #define SERVICE_DATA_DIR "/var/lib/dfs"
 
 /* Makes the directories (the list ends with NULL), gives them to the user, and becomes it. The process cannot go back. */
-enum dfs_status service_become(const char *const directories[], struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status service_become(const char *const directories[], struct dfs_why *ret_why);
 /* The same for the user of another service. */
-enum dfs_status service_become_user(const char *name, const char *const directories[],
-                                    struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status service_become_user(const char *name, const char *const directories[], struct dfs_why *ret_why);
 
 /* Gives the files in `directory` to the services' user, whose number may have been another on the disk's previous host.
  * Call it before service_become. Does nothing where that does not change the user. */
-enum dfs_status service_adopt(const char *directory, struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status service_adopt(const char *directory, struct dfs_why *ret_why);
 
 #endif

@@ -13,12 +13,11 @@
 struct mount;
 
 /* Creates the session and mounts it. */
-enum dfs_status mount_kernel_attach(struct mount *mount, struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status mount_kernel_attach(struct mount *mount, struct dfs_why *ret_why);
 
 /* Creates a session that has already processed this FUSE_INIT, without contacting the kernel. The caller may then
  * duplicate the real connection onto fuse_session_fd. */
-enum dfs_status mount_kernel_replay(struct mount *mount, const void *init, size_t bytes,
-                                    struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status mount_kernel_replay(struct mount *mount, const void *init, size_t bytes, struct dfs_why *ret_why);
 
 /* Unmounts lazily, unless somebody else has. Not on the loop, because the kernel may send requests meanwhile. */
 void mount_kernel_detach(const struct mount *mount);

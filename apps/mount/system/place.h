@@ -47,7 +47,7 @@ bool mount_covers_another(const struct mount_entry *entry);
 bool mount_would_hide(const char *place, const char *path);
 
 /* Detaches dead dfs mounts from this place until something else shows. Fails as mount_unmount does. */
-enum dfs_status mount_remove_dead(const char *path, struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status mount_remove_dead(const char *path, struct dfs_why *ret_why);
 
 /* The absolute path without links, also of a mount whose program has died. To be freed with dfs_free; NULL: there is none, and ret_why says why. */
 char *mount_place(const char *typed, struct dfs_why *ret_why);
@@ -58,6 +58,6 @@ char *mount_place(const char *typed, struct dfs_why *ret_why);
  *
  * BAD_USAGE: programs use it. DENIED: somebody else has mounted it. IO. ret_why says which.
  */
-enum dfs_status mount_unmount(const char *path, bool detaches, struct dfs_why *ret_why) DFS_MUST_CHECK;
+enum dfs_status mount_unmount(const char *path, bool detaches, struct dfs_why *ret_why);
 
 #endif

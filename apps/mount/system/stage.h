@@ -17,7 +17,7 @@ struct mount_stage {
 /* Makes the folder for the mount at `place`, or takes over that of an earlier mount there which has died. DENIED, NO_SPACE, IO: ret_why says where, and what to
  * do. Close it also after an error. */
 enum dfs_status mount_stage_open(struct mount_stage *stage, const struct mount_options *options, const char *place,
-                                 struct dfs_why *ret_why) DFS_MUST_CHECK;
+                                 struct dfs_why *ret_why);
 
 /* Creates and claims the directory again if somebody has removed it. If that fails, nothing changes. */
 void mount_stage_repair(struct mount_stage *stage);

@@ -17,8 +17,8 @@ void data_digest_init(struct data_digest *digest);
 void data_digest_close(struct data_digest *digest);
 
 /* true: a thread has taken the piece. Call data_digest_added at the EV_SOURCE with this token, and nothing before. */
-bool data_digest_add(struct data_digest *digest, const struct dfs_env *env, struct dfs_buf *buf, uint32_t offset,
-                     uint32_t count, uint64_t token) DFS_MUST_CHECK;
+[[nodiscard]] bool data_digest_add(struct data_digest *digest, const struct dfs_env *env, struct dfs_buf *buf,
+                                   uint32_t offset, uint32_t count, uint64_t token);
 void data_digest_added(struct data_digest *digest);
 
 void data_digest_finish(struct data_digest *digest, uint8_t ret_bytes[DFS_DIGEST_BYTES]);

@@ -20,7 +20,7 @@ void data_tags_init(struct data_tags *tags, struct data_keys *keys, const struct
 void data_tags_close(struct data_tags *tags);
 
 /* Keeps the tags of a frame that fits the block and has as many as it needs. false: these are not the bytes that the writer has sent. */
-bool data_tags_take(struct data_tags *tags, struct dfs_tagger *tagger, const struct dfs_m_block_data *frame,
-                    const struct dfs_buf *bulk) DFS_MUST_CHECK;
+[[nodiscard]] bool data_tags_take(struct data_tags *tags, struct dfs_tagger *tagger,
+                                  const struct dfs_m_block_data *frame, const struct dfs_buf *bulk);
 
 #endif

@@ -33,7 +33,7 @@ struct data_fetch {
  */
 enum dfs_status data_fetch_begin(struct data_fetch *fetch, struct data_peers *peers,
                                  const struct dfs_m_shard_read *message, uint8_t *bytes,
-                                 void (*done)(struct data_fetch *fetch, enum dfs_status status)) DFS_MUST_CHECK;
+                                 void (*done)(struct data_fetch *fetch, enum dfs_status status));
 void data_fetch_close(struct data_fetch *fetch);
 /* Its connection, if that has delivered nothing since the request; otherwise NULL. */
 struct data_peer *data_fetch_silent_peer(const struct data_fetch *fetch);

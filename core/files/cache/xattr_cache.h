@@ -16,8 +16,8 @@ enum files_freshness {
 };
 
 /* false: the server must be asked. The text is valid until the node changes. */
-bool dfs_files_xattrs_cached(const struct dfs_files *files, const struct files_node *node,
-                             enum files_freshness freshness, struct dfs_text *ret_xattrs) DFS_MUST_CHECK;
+[[nodiscard]] bool dfs_files_xattrs_cached(const struct dfs_files *files, const struct files_node *node,
+                                           enum files_freshness freshness, struct dfs_text *ret_xattrs);
 
 /* Caches what the node has now, if there is room. `tag`: that of its directory's lease, or 0. */
 void dfs_files_xattrs_keep(struct dfs_files *files, struct files_node *node, struct dfs_text xattrs, uint64_t tag);

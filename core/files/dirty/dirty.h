@@ -35,7 +35,7 @@ struct files_appends {
     struct files_append {
         uint64_t handle;
         uint64_t bytes;
-    } * at;
+    } *at;
     size_t count;
 };
 
@@ -264,7 +264,7 @@ bool dfs_files_dirty_fits(const struct files_dirty *dirty, uint64_t end);
 /* Changes. `write->offset` is the real one. NO_SPACE: nothing has changed. The buffer is referenced until the join
  * ends. */
 enum dfs_status dfs_files_dirty_write(struct files_dirty *dirty, const struct dfs_files_write *write,
-                                      struct files_join *join) DFS_MUST_CHECK;
+                                      struct files_join *join);
 void dfs_files_dirty_truncate(struct files_dirty *dirty, uint64_t size_bytes);
 void dfs_files_dirty_extend(struct files_dirty *dirty, uint64_t size_bytes);      /* a longer new base stays longer */
 void dfs_files_dirty_zero(struct files_dirty *dirty, uint64_t from, uint64_t to); /* within the file */

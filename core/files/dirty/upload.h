@@ -47,9 +47,9 @@ static inline bool dfs_files_upload_has_slices(const struct files_upload *upload
 }
 
 /* Makes dirty->upload. `plan` NULL and `kind` NONE: a stream. A failure: the file has no path, and there is no upload. */
-enum dfs_status
-dfs_files_upload_start(struct files_dirty *dirty, const struct files_plan *plan, enum dfs_edit kind, bool is_sync,
-                       void (*done)(struct files_upload *, const struct dfs_client_result *)) DFS_MUST_CHECK;
+enum dfs_status dfs_files_upload_start(struct files_dirty *dirty, const struct files_plan *plan, enum dfs_edit kind,
+                                       bool is_sync,
+                                       void (*done)(struct files_upload *, const struct dfs_client_result *));
 /* Makes dirty->upload a spill that has the base, its truncations and the source at `offset`, but no staged bytes. */
 void dfs_files_upload_clone(struct files_dirty *dirty, const struct dfs_w_source *source, uint64_t offset,
                             void (*done)(struct files_upload *, const struct dfs_client_result *));

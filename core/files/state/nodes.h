@@ -305,7 +305,7 @@ void dfs_files_node_vacate(struct files_nodes *nodes, struct files_node *node);
 
 /* The path of a name in a directory, or of the directory with "". TOO_LARGE; NOT_FOUND: it is not known. */
 enum dfs_status dfs_files_path_of(const struct files_nodes *nodes, const struct files_node *node, const char *name,
-                                  char ret_path[DFS_PATH_BYTES_MAX + 1]) DFS_MUST_CHECK;
+                                  char ret_path[DFS_PATH_BYTES_MAX + 1]);
 
 /* Writes the last known path for messages, or only the name, and returns it. */
 const char *dfs_files_path_said(const struct files_nodes *nodes, const struct files_node *node,

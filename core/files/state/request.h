@@ -154,7 +154,7 @@ struct files_node *dfs_files_node_of(struct dfs_files *files, uint64_t id, uint6
 bool dfs_files_name_of(struct dfs_files *files, uint64_t id, uint64_t parent, const char *text,
                        struct files_name *ret_name);
 /* A name with `is_beside` becomes the ordinary one that ends in a newline. false: there is no such name. */
-bool dfs_files_name_literal(const struct dfs_files *files, struct files_name *name) DFS_MUST_CHECK;
+[[nodiscard]] bool dfs_files_name_literal(const struct dfs_files *files, struct files_name *name);
 /* The same for a name that is to be created. */
 bool dfs_files_name_of_new(struct dfs_files *files, uint64_t id, uint64_t parent, const char *text,
                            struct files_name *ret_name);
@@ -177,7 +177,7 @@ struct files_address {
 };
 /* `name` "": the node itself. Fails as dfs_files_path_of does. */
 enum dfs_status dfs_files_address(const struct dfs_files *files, const struct files_node *node, const char *name,
-                                  struct files_address *ret_address) DFS_MUST_CHECK;
+                                  struct files_address *ret_address);
 
 /* Notes the turn, time and session of a message that the request is about to send. Returns the session for it. */
 uint64_t dfs_files_request_stamp(struct files_request *request);

@@ -9,7 +9,8 @@
 bool meta_fsck_is_stem(const struct dfs_meta *meta, struct dfs_text prefix);
 
 /* Fills one page, and selects its files for `deep` unless that is NULL. false: a path is too long for the reply. */
-bool meta_fsck_page(struct dfs_meta *meta, const struct meta_request *request, const struct dfs_m_fsck *body,
-                    struct meta_deep_check *deep, struct dfs_m_fsck_page *ret_page) DFS_MUST_CHECK;
+[[nodiscard]] bool meta_fsck_page(struct dfs_meta *meta, const struct meta_request *request,
+                                  const struct dfs_m_fsck *body, struct meta_deep_check *deep,
+                                  struct dfs_m_fsck_page *ret_page);
 
 #endif

@@ -36,11 +36,11 @@ DFS_REQUEST_MAP(REQUEST)
 #undef X
 
 /* Runs all stages. false: the request was answered or parked. */
-bool meta_admit(struct dfs_meta *meta, struct meta_request *request) DFS_MUST_CHECK;
+[[nodiscard]] bool meta_admit(struct dfs_meta *meta, struct meta_request *request);
 
 /* For a handler that learns its intent from the server's state: replaces the intent, whose paths must be whole, and
  * runs the stages for scope, journal, leases and snapshots. false: the request was answered or parked. */
-bool meta_admit_again(struct dfs_meta *meta, struct meta_request *request,
-                      const struct meta_intent *intent) DFS_MUST_CHECK;
+[[nodiscard]] bool meta_admit_again(struct dfs_meta *meta, struct meta_request *request,
+                                    const struct meta_intent *intent);
 
 #endif

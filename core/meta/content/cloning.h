@@ -18,13 +18,13 @@ bool meta_may_share(const struct dfs_meta *meta, const struct meta_peer *peer, u
 /* NOT_FOUND; DENIED: the peer may not read it; BAD_REQUEST: it is too short, or no regular file. */
 enum dfs_status meta_source_find(const struct dfs_meta *meta, const struct meta_peer *peer,
                                  const struct dfs_w_source *source, const struct meta_version **ret_version,
-                                 const char **ret_words) DFS_MUST_CHECK;
+                                 const char **ret_words);
 
 /* Checks all sources of an upload. Fails as meta_source_find does, with REFUSED for a block that may not be shared, and
  * with TOO_LARGE. *ret_is_whole: the clone is a sequence of whole blocks that meta_cloning_compose accepts. */
 enum dfs_status meta_cloning_check(const struct dfs_meta *meta, const struct meta_peer *peer,
                                    const struct meta_upload *upload, const struct dfs_w_edit *edit, bool *ret_is_whole,
-                                   const char **ret_words) DFS_MUST_CHECK;
+                                   const char **ret_words);
 
 /* Adds the blocks of all sources to the empty composition. Unlike a sliced version, the result has a checksum. */
 void meta_cloning_compose(const struct dfs_meta *meta, const struct meta_upload *upload,

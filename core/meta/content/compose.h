@@ -50,7 +50,7 @@ struct meta_splice {
 
 /* Fails as meta_compose does, and with BAD_REQUEST. */
 enum dfs_status meta_compose_splice(struct dfs_meta *meta, const struct meta_upload *upload, struct meta_splice splice,
-                                    struct meta_composition *composition, const char **ret_words) DFS_MUST_CHECK;
+                                    struct meta_composition *composition, const char **ret_words);
 
 void meta_composition_close(struct meta_composition *composition);
 

@@ -12,7 +12,7 @@
 
 /* Whether an inode of this kind can get the attribute, or lose it (`sets` false). BAD_REQUEST, NO_SPACE, REFUSED. */
 enum dfs_status meta_xattr_check(const struct dfs_meta *meta, const struct dfs_xattr *xattr, enum dfs_kind kind,
-                                 bool sets, const char **ret_words) DFS_MUST_CHECK;
+                                 bool sets, const char **ret_words);
 
 /* Of a valid attribute. false: it is an access ACL that the mode can express. */
 bool meta_xattr_is_stored(const struct dfs_xattr *xattr);
@@ -33,6 +33,6 @@ void meta_draft_drop(struct meta_draft *draft, unsigned classes);
 
 /* Applies `exact`, if there is one. BAD_REQUEST, TOO_LARGE; REFUSED: ACLs are disabled. */
 enum dfs_status meta_draft_finish(const struct dfs_meta *meta, struct meta_draft *draft, enum dfs_kind kind,
-                                  const char **ret_words) DFS_MUST_CHECK;
+                                  const char **ret_words);
 
 #endif

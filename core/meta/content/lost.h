@@ -13,6 +13,6 @@ bool meta_block_needs_copy(const struct dfs_meta *meta, meta_block_no block);
  * upload is only beginning. Returns OK, or READ_ONLY with *ret_words.
  */
 enum dfs_status meta_lost_check_repair(const struct dfs_meta *meta, const struct meta_version *previous,
-                                       const struct meta_commit *commit, const char **ret_words) DFS_MUST_CHECK;
+                                       const struct meta_commit *commit, const char **ret_words);
 
 #endif

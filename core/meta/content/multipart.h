@@ -28,8 +28,8 @@ bool meta_multipart_has_stored(const struct dfs_meta *meta, const struct meta_pe
 struct meta_usage meta_multipart_credit(const struct dfs_meta *meta, const struct meta_upload *upload);
 /* Passes each path that will change. false: the request was answered or parked. */
 typedef bool (*meta_removal_admitter)(struct dfs_meta *meta, struct meta_request *request, struct dfs_text path);
-bool meta_multipart_admit(struct dfs_meta *meta, struct meta_request *request, const struct meta_upload *upload,
-                          meta_removal_admitter admit_removal) DFS_MUST_CHECK;
+[[nodiscard]] bool meta_multipart_admit(struct dfs_meta *meta, struct meta_request *request,
+                                        const struct meta_upload *upload, meta_removal_admitter admit_removal);
 void meta_multipart_discard_parts(struct dfs_meta *meta, const struct meta_upload *upload);
 
 #endif

@@ -7,7 +7,7 @@
 #include "core/meta/content/compose.h"
 
 /* Adds a page of patches to the upload. BAD_REQUEST: they are empty, overlap, are out of order or too many. */
-enum dfs_status meta_patches_take(struct meta_upload *upload, const struct dfs_m_put_commit *body) DFS_MUST_CHECK;
+enum dfs_status meta_patches_take(struct meta_upload *upload, const struct dfs_m_put_commit *body);
 
 struct meta_patching {
     const struct meta_version *onto; /* the version that is changed; NULL: an empty one */
@@ -20,12 +20,12 @@ struct meta_patching {
  * meta_cloning_check. BAD_REQUEST: the patches do not fit the upload or the size. TOO_LARGE. NOT_FOUND: the upload is
  * to be durable, but bytes would remain that are not. */
 enum dfs_status meta_patch(struct dfs_meta *meta, const struct meta_upload *upload, struct meta_patching patching,
-                           struct meta_composition *composition, const char **ret_words) DFS_MUST_CHECK;
+                           struct meta_composition *composition, const char **ret_words);
 
 /* The same for a compaction, whose bytes were read from `base`. They replace only slices that `onto` shares with it, so
  * the content stays that of `onto`. */
 enum dfs_status meta_patch_compact(struct dfs_meta *meta, const struct meta_upload *upload,
                                    struct meta_patching patching, struct meta_composition *composition,
-                                   const char **ret_words) DFS_MUST_CHECK;
+                                   const char **ret_words);
 
 #endif

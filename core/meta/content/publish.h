@@ -35,7 +35,7 @@ bool meta_commit_hides_previous(const struct dfs_meta *meta, const struct meta_u
 /* The attributes of the new version, except for its times (dates.h). Fails as meta_draft_finish does. */
 enum dfs_status meta_commit_draft(const struct dfs_meta *meta, const struct meta_upload *upload,
                                   const struct meta_commit *commit, struct meta_draft *ret_draft,
-                                  const char **ret_words) DFS_MUST_CHECK;
+                                  const char **ret_words);
 
 /* Appends the records as one group, with the outcome, and returns the number of the version. */
 uint64_t meta_publish(struct dfs_meta *meta, const struct meta_upload *upload, const struct meta_commit *commit);

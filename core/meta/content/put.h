@@ -44,7 +44,7 @@ struct meta_excluded {
 /* Places a block that is not placed. The excluded servers are taken only when there are too few others, and full ones not at all. NOT_ENOUGH_NODES; NO_SPACE:
  * enough servers, but too few with room, suspected ones included; UNAVAILABLE while servers are still expected to join. */
 enum dfs_status meta_upload_place(struct dfs_meta *meta, struct meta_upload *upload, uint32_t index,
-                                  uint32_t generation, const struct meta_excluded *excluded) DFS_MUST_CHECK;
+                                  uint32_t generation, const struct meta_excluded *excluded);
 
 /* Of a first placement. */
 extern const struct meta_excluded meta_excluded_none;

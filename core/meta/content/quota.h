@@ -14,34 +14,32 @@
 
 /* CREATE and MAKE. A reservation does not count for its directory yet, but is refused if its commit would be. */
 enum dfs_status meta_quota_new_file(struct dfs_meta *meta, const struct meta_peer *peer, struct dfs_text path,
-                                    const char **ret_words) DFS_MUST_CHECK;
+                                    const char **ret_words);
 
 /* LINK and RESTORE: `path` will lead to this existing version. `keeps_inode`: so will the other names of the file
  * there. */
 enum dfs_status meta_quota_new_name(struct dfs_meta *meta, const struct meta_peer *peer, struct dfs_text path,
-                                    const struct meta_version *version, bool keeps_inode,
-                                    const char **ret_words) DFS_MUST_CHECK;
+                                    const struct meta_version *version, bool keeps_inode, const char **ret_words);
 
 /* LINK: a hidden version, which no directory counts yet, gets its first name. */
 enum dfs_status meta_quota_first_name(struct dfs_meta *meta, const struct meta_peer *peer, struct dfs_text path,
-                                      const struct meta_version *version, const char **ret_words) DFS_MUST_CHECK;
+                                      const struct meta_version *version, const char **ret_words);
 
 /* LINK: the peer's account makes another hard link. */
-enum dfs_status meta_quota_link(struct dfs_meta *meta, const struct meta_peer *peer,
-                                const char **ret_words) DFS_MUST_CHECK;
+enum dfs_status meta_quota_link(struct dfs_meta *meta, const struct meta_peer *peer, const char **ret_words);
 
 /* These two return DENIED if the peer would get rid of a directory's quota without the right to remove it. */
 enum dfs_status meta_quota_move(struct dfs_meta *meta, const struct meta_peer *peer, const struct meta_renaming *move,
-                                const char **ret_words) DFS_MUST_CHECK;
+                                const char **ret_words);
 enum dfs_status meta_quota_remove(const struct meta_peer *peer, struct dfs_text path, const struct meta_folder *folder,
-                                  const char **ret_words) DFS_MUST_CHECK;
+                                  const char **ret_words);
 
 /* Early checks, by the bytes that the upload is certain to have and the account's other uploads. PUT_PLACE may get
  * fewer than *count new blocks, or UNAVAILABLE until data servers have reported the earlier ones. */
 enum dfs_status meta_quota_open(struct dfs_meta *meta, const struct meta_peer *peer, struct meta_upload *upload,
-                                const char **ret_words) DFS_MUST_CHECK;
+                                const char **ret_words);
 enum dfs_status meta_quota_place(struct dfs_meta *meta, const struct meta_peer *peer, struct meta_upload *upload,
-                                 uint32_t *count, const char **ret_words) DFS_MUST_CHECK;
+                                 uint32_t *count, const char **ret_words);
 
 struct meta_growth {
     const struct meta_version *file;
@@ -52,8 +50,7 @@ struct meta_growth {
 
 /* QUOTA_CHECK. Judges the first growth; the others only use up its quotas. */
 enum dfs_status meta_quota_growth(struct dfs_meta *meta, const struct meta_peer *peer,
-                                  const struct meta_growth *growths, size_t count,
-                                  const char **ret_words) DFS_MUST_CHECK;
+                                  const struct meta_growth *growths, size_t count, const char **ret_words);
 
 /* The field has_quotas of RENEWED. */
 bool meta_quota_may_apply(const struct dfs_meta *meta, const struct meta_peer *peer);
@@ -63,7 +60,6 @@ uint64_t meta_quota_size(struct dfs_meta *meta, const struct meta_peer *peer, co
 
 /* `hides_previous`: the result of meta_commit_hides_previous. */
 enum dfs_status meta_quota_commit(struct dfs_meta *meta, const struct meta_upload *upload,
-                                  const struct meta_commit *commit, bool hides_previous,
-                                  const char **ret_words) DFS_MUST_CHECK;
+                                  const struct meta_commit *commit, bool hides_previous, const char **ret_words);
 
 #endif

@@ -13,7 +13,7 @@
 
 /* Verifies and records one page. BAD_REQUEST, RECEIPT_INVALID or UNAVAILABLE. */
 enum dfs_status meta_receipts_take(struct dfs_meta *meta, struct meta_upload *upload,
-                                   const struct dfs_m_put_commit *body) DFS_MUST_CHECK;
+                                   const struct dfs_m_put_commit *body);
 
 struct meta_receipts_verdict {
     uint32_t lost;     /* blocks that must be placed again */

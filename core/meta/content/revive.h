@@ -11,6 +11,6 @@
 /* For an upload with `revives`: sets commit->revived, and gives the upload that version's durability and replication.
  * REFUSED: the commit is not such a clone, and must not proceed. */
 enum dfs_status meta_revive(const struct dfs_meta *meta, struct meta_upload *upload, struct meta_commit *commit,
-                            const char **ret_words) DFS_MUST_CHECK;
+                            const char **ret_words);
 
 #endif

@@ -41,7 +41,7 @@ struct meta_archive {
 void meta_archive_begin(struct meta_archive *archive, const struct meta_archive_ops *ops, void *ctx);
 
 /* Takes the next bytes, in pieces of any size. BAD_CONFIG with `fault`, or a failure of `ops`; the first one stays. */
-enum dfs_status meta_archive_take(struct meta_archive *archive, const uint8_t *bytes, size_t count) DFS_MUST_CHECK;
+enum dfs_status meta_archive_take(struct meta_archive *archive, const uint8_t *bytes, size_t count);
 
 /* The stream has ended. Returns as meta_archive_take, and frees the memory. It may be repeated. */
 enum dfs_status meta_archive_end(struct meta_archive *archive);

@@ -421,6 +421,6 @@ void meta_record_encode(enum meta_record_number number, const void *record, stru
  * REFUSED      a record with a number that this build does not know: a newer one wrote it.
  */
 enum dfs_status meta_record_decode(struct dfs_rd *r, struct dfs_arena *arena, enum meta_record_number *ret_number,
-                                   union meta_any_record *ret_record) DFS_MUST_CHECK;
+                                   union meta_any_record *ret_record);
 
 #endif

@@ -53,8 +53,7 @@ struct meta_records {
 
 /* OK; BAD_REQUEST: the record makes no sense after those before it (at replay the journal is damaged; live it is metadata's own mistake); WRONG_CLUSTER;
  * REFUSED: a newer build wrote it. */
-enum dfs_status meta_apply(struct dfs_meta *meta, enum meta_record_number number,
-                           const union meta_any_record *record) DFS_MUST_CHECK;
+enum dfs_status meta_apply(struct dfs_meta *meta, enum meta_record_number number, const union meta_any_record *record);
 
 /* What is noted of a version, as records and messages have it. Returns how many there are; the texts are those of the state. */
 uint32_t meta_version_properties(const struct dfs_meta *meta, const struct meta_version *version,

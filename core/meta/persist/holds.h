@@ -12,7 +12,7 @@ struct meta_r_session meta_session_record(const struct meta_session *session);
 struct meta_r_hold meta_hold_record(const struct meta_hold *hold);
 
 /* BAD_REQUEST: the record is damaged. */
-enum dfs_status meta_session_apply(struct meta_sessions *sessions, const struct meta_r_session *record) DFS_MUST_CHECK;
-enum dfs_status meta_hold_apply(struct meta_sessions *sessions, const struct meta_r_hold *record) DFS_MUST_CHECK;
+enum dfs_status meta_session_apply(struct meta_sessions *sessions, const struct meta_r_session *record);
+enum dfs_status meta_hold_apply(struct meta_sessions *sessions, const struct meta_r_hold *record);
 
 #endif

@@ -18,7 +18,7 @@ void meta_seal_init(struct dfs_meta *meta);
 uint32_t meta_seal_name(const struct dfs_meta *meta, uint32_t number);
 
 /* For DFS_META_ADD_SECRET. */
-enum dfs_status meta_seal_add(struct dfs_meta *meta, const struct dfs_data_secret *secret) DFS_MUST_CHECK;
+enum dfs_status meta_seal_add(struct dfs_meta *meta, const struct dfs_data_secret *secret);
 
 /* The name of this server's newest secret; 0: it has none. */
 uint32_t meta_seal_highest(const struct dfs_meta *meta);

@@ -28,7 +28,7 @@ const char *meta_setting_name(enum dfs_meta_setting setting);
 enum dfs_meta_setting meta_setting_find(struct dfs_text name);
 
 /* REFUSED: it has a setting of a newer build. BAD_REQUEST: a value is out of range. */
-enum dfs_status meta_settings_apply(struct dfs_meta *meta, const struct meta_r_settings *record) DFS_MUST_CHECK;
+enum dfs_status meta_settings_apply(struct dfs_meta *meta, const struct meta_r_settings *record);
 /* The record refers to `settings` and `room`. */
 struct meta_r_settings meta_settings_record(const struct meta_settings *settings,
                                             struct dfs_w_value room[DFS_META_SETTING_COUNT]);

@@ -20,7 +20,7 @@ struct meta_slices {
 struct meta_slices meta_slices_of(const struct dfs_meta *meta, const struct meta_version *version, uint64_t from,
                                   uint64_t to);
 /* The next one, clipped to the range. false: only a hole is left. */
-bool meta_slices_next(struct meta_slices *slices, struct meta_slice *ret_slice) DFS_MUST_CHECK;
+[[nodiscard]] bool meta_slices_next(struct meta_slices *slices, struct meta_slice *ret_slice);
 
 /* The slice that begins at `from`, or the hole up to the next one, which has block 0. Both end by `to`. */
 struct meta_slice meta_slice_at(const struct dfs_meta *meta, const struct meta_version *version, uint64_t from,

@@ -20,9 +20,9 @@ uint32_t meta_past_properties(const struct dfs_meta *meta, const struct meta_pas
                               struct dfs_w_property ret_all[DFS_PROPERTIES_MAX]);
 
 /* BAD_REQUEST: the record is damaged. */
-enum dfs_status meta_snapshot_apply(struct dfs_meta *meta, const struct meta_r_snapshot *record) DFS_MUST_CHECK;
-enum dfs_status meta_schedule_apply(struct dfs_meta *meta, const struct meta_r_schedule *record) DFS_MUST_CHECK;
-enum dfs_status meta_row_apply(struct dfs_meta *meta, const struct meta_r_row *record) DFS_MUST_CHECK;
+enum dfs_status meta_snapshot_apply(struct dfs_meta *meta, const struct meta_r_snapshot *record);
+enum dfs_status meta_schedule_apply(struct dfs_meta *meta, const struct meta_r_schedule *record);
+enum dfs_status meta_row_apply(struct dfs_meta *meta, const struct meta_r_row *record);
 
 /* A position among the rows that stays valid while they change. Zeros: before the first. */
 struct meta_row_cursor {

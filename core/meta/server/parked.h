@@ -37,8 +37,8 @@ void meta_parked_close(struct dfs_meta *meta);
 
 /* Parks the request that is being handled until `until` (mono) at the latest. `ticket`: when it first arrived.
  * Returns false if it has waited long enough, or too many are waiting; the caller must then answer it. */
-bool meta_park(struct dfs_meta *meta, const struct meta_peer *peer, uint32_t request, dfs_time_ns until,
-               uint64_t ticket) DFS_MUST_CHECK;
+[[nodiscard]] bool meta_park(struct dfs_meta *meta, const struct meta_peer *peer, uint32_t request, dfs_time_ns until,
+                             uint64_t ticket);
 
 /* Something that requests wait for has happened. */
 void meta_parked_wake(struct dfs_meta *meta);

@@ -87,7 +87,7 @@ dfs_time_ns meta_sessions_step(struct dfs_meta *meta);
 /* Finds a session of this peer's account and certificate, and notes that recalls go to this peer.
  * SESSION_ENDED; DENIED: it belongs to somebody else. Sends no answer. */
 enum dfs_status meta_session_find(struct dfs_meta *meta, const struct meta_peer *peer, uint64_t id,
-                                  struct meta_session **ret_session) DFS_MUST_CHECK;
+                                  struct meta_session **ret_session);
 
 bool meta_session_is_own(const struct meta_session *session, const struct meta_peer *peer);
 

@@ -12,7 +12,8 @@
 
 /* Adds the page to session->next_pins, and fills `changed` (in the scratch arena), `was_repeated` and `may_repeat`.
  * A repeated page that the server does not have adds nothing. false: the session would have too many files. */
-bool meta_pins_take_page(struct dfs_meta *meta, const struct meta_peer *peer, struct meta_session *session,
-                         const struct dfs_m_renew *body, struct dfs_m_renewed *renewed) DFS_MUST_CHECK;
+[[nodiscard]] bool meta_pins_take_page(struct dfs_meta *meta, const struct meta_peer *peer,
+                                       struct meta_session *session, const struct dfs_m_renew *body,
+                                       struct dfs_m_renewed *renewed);
 
 #endif

@@ -374,7 +374,7 @@ void meta_namespace_resume(struct meta_namespace *ns);
 
 /* A replay is over. Folders go that nobody has made and that are empty. Listings are made, and removed versions come in order, since a checkpoint names files
  * in no order. O(n log n). false: folders do not make a tree, so what was replayed is damaged. */
-bool meta_namespace_replayed(struct meta_namespace *ns) DFS_MUST_CHECK;
+[[nodiscard]] bool meta_namespace_replayed(struct meta_namespace *ns);
 
 /* The version has expired, but other versions have some of its blocks: it leaves its path. */
 void meta_namespace_unname(struct meta_namespace *ns, struct meta_version *version);

@@ -100,13 +100,13 @@ struct meta_tree *meta_trees_find(const struct meta_trees *trees, meta_version_n
 const struct meta_page *meta_trees_page_from(const struct meta_trees *trees, uint64_t id); /* this ID or the next */
 
 /* Adds a pending page, unless it is known. false: the record is malformed. */
-bool meta_trees_add_page(struct meta_trees *trees, const struct meta_r_page *record) DFS_MUST_CHECK;
+[[nodiscard]] bool meta_trees_add_page(struct meta_trees *trees, const struct meta_r_page *record);
 void meta_trees_drop_pending(struct meta_trees *trees);
 
 /* Gives the version a tree, or another root, which takes effect with meta_trees_resolve. */
 struct meta_tree *meta_trees_assign(struct meta_trees *trees, meta_version_no version, uint64_t root_id);
 /* false: a page or block is missing, slices are out of order, or no other tree holds the previous root. */
-bool meta_trees_resolve(struct meta_trees *trees, struct meta_tree *tree) DFS_MUST_CHECK;
+[[nodiscard]] bool meta_trees_resolve(struct meta_trees *trees, struct meta_tree *tree);
 void meta_trees_drop(struct meta_trees *trees, struct meta_tree *tree, struct meta_released *released);
 
 /* The leaf with the first slice that ends after `offset`, and that slice's place in it. NULL: there is none. */

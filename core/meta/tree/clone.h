@@ -16,8 +16,8 @@
 
 /* Appends a clone of the current version to the trash of its path, in a new group. It has the same attributes,
  * properties and version number. false: no ID could be drawn, and nothing was appended. */
-bool meta_clone_to_trash(struct dfs_meta *meta, const struct meta_version *version,
-                         struct dfs_id *ret_clone) DFS_MUST_CHECK;
+[[nodiscard]] bool meta_clone_to_trash(struct dfs_meta *meta, const struct meta_version *version,
+                                       struct dfs_id *ret_clone);
 
 /* Likewise, but the clone is hidden at the path of an alias, and lasts only while a session needs it. */
 void meta_clone_hide_at(struct dfs_meta *meta, const struct meta_version *version, const struct meta_version *alias);

@@ -7,10 +7,10 @@
 #include "core/meta/persist/seal.h"
 
 /* Both return false if the random source repeats itself. */
-bool meta_file_id_draw(struct dfs_meta *meta, struct dfs_id *ret_file) DFS_MUST_CHECK;
+[[nodiscard]] bool meta_file_id_draw(struct dfs_meta *meta, struct dfs_id *ret_file);
 
 /* The ID of an encrypted upload is also bound to its uploader. */
-bool meta_upload_id_draw(struct dfs_meta *meta, const struct meta_seal_uploader *uploader,
-                         struct dfs_id *ret_file) DFS_MUST_CHECK;
+[[nodiscard]] bool meta_upload_id_draw(struct dfs_meta *meta, const struct meta_seal_uploader *uploader,
+                                       struct dfs_id *ret_file);
 
 #endif

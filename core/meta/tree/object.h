@@ -20,16 +20,14 @@ struct meta_attributes meta_object_attributes(const struct dfs_meta *meta, struc
                                               const struct meta_version *replaced, struct dfs_xattrs_text *room);
 
 /* Checks the field `required` of a request. OK, also if it is empty; or NOT_FOUND, with *ret_words. */
-enum dfs_status meta_required_check(const struct dfs_meta *meta, struct dfs_text required,
-                                    const char **ret_words) DFS_MUST_CHECK;
+enum dfs_status meta_required_check(const struct dfs_meta *meta, struct dfs_text required, const char **ret_words);
 
 /* NOT_A_FOLDER, with *ret_words: the object needs a new directory in the place of a symbolic link, which mounts would
  * then no longer show. */
 enum dfs_status meta_object_check_place(const struct dfs_meta *meta, struct dfs_text path, enum dfs_kind kind,
-                                        const char **ret_words) DFS_MUST_CHECK;
+                                        const char **ret_words);
 
 /* As meta_required_check, for `consumed`. BAD_REQUEST: the file has hard links. */
-enum dfs_status meta_consumed_check(const struct dfs_meta *meta, struct dfs_text consumed,
-                                    const char **ret_words) DFS_MUST_CHECK;
+enum dfs_status meta_consumed_check(const struct dfs_meta *meta, struct dfs_text consumed, const char **ret_words);
 
 #endif

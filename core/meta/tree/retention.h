@@ -18,21 +18,21 @@ struct meta_lock_claim {
 
 enum dfs_status meta_retention_check_removal(const struct dfs_meta *meta, const struct meta_key *key,
                                              const struct meta_version *version, const struct meta_lock_claim *claim,
-                                             const char **ret_words) DFS_MUST_CHECK;
+                                             const char **ret_words);
 
 /* Whether the version may get these properties. */
 enum dfs_status meta_retention_check_change(const struct dfs_meta *meta, const struct meta_key *key,
                                             const struct meta_version *version, const struct meta_lock_claim *claim,
                                             const struct dfs_w_property *properties, uint32_t count,
-                                            const char **ret_words) DFS_MUST_CHECK;
+                                            const char **ret_words);
 
 /* The same for a new version, or with the bucket's default retention. TOO_LARGE: the server's own properties would not
  * fit beside these. */
 enum dfs_status meta_retention_check_new(const struct dfs_meta *meta, const struct meta_key *key,
                                          const struct dfs_w_property *properties, uint32_t count,
-                                         const char **ret_words) DFS_MUST_CHECK;
+                                         const char **ret_words);
 enum dfs_status meta_retention_check_default(const struct dfs_meta *meta, const struct dfs_w_versioning *versioning,
-                                             const char **ret_words) DFS_MUST_CHECK;
+                                             const char **ret_words);
 
 /* Makes a version's properties say what the bucket enforces. They may then point into `buffer`. */
 void meta_retention_show(const struct meta_key *key, struct dfs_w_property *properties, uint32_t count,

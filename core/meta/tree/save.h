@@ -13,7 +13,7 @@
 
 /* Saves what is at the path, a file under all its names, and the directories above each. Every record takes one from
  * *budget. false: that ran out, and the change must wait for another call. */
-bool meta_save(struct dfs_meta *meta, struct dfs_text path, uint32_t *budget) DFS_MUST_CHECK;
+[[nodiscard]] bool meta_save(struct dfs_meta *meta, struct dfs_text path, uint32_t *budget);
 
 /* Saves the directories above a name, whose times are about to change. */
 void meta_save_above(struct dfs_meta *meta, const struct meta_path *name);

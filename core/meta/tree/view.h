@@ -51,8 +51,7 @@ void meta_seen_describe(const struct dfs_meta *meta, const struct meta_peer *pee
 /* The version that a request names by path and number (0: any), in the live tree or in a snapshot. Fills *ret_seen for
  * the latter. NOT_FOUND; DATA_LOST: a snapshot names it, but the journal has lost it. */
 enum dfs_status meta_version_requested(const struct dfs_meta *meta, const struct meta_request *request, uint64_t number,
-                                       const struct meta_version **ret_version,
-                                       struct meta_seen *ret_seen) DFS_MUST_CHECK;
+                                       const struct meta_version **ret_version, struct meta_seen *ret_seen);
 
 /* Whether the peer may read the version under a present name, or in a snapshot. */
 bool meta_claims_may_read(const struct dfs_meta *meta, const struct meta_peer *peer,

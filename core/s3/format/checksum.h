@@ -64,7 +64,7 @@ struct s3_checksum {
 
 /* BASE64 or BASE64-PARTS */
 void s3_checksum_print(const struct s3_checksum *checksum, char ret_text[S3_CHECKSUM_BYTES]);
-bool s3_checksum_parse(enum s3_algorithm algorithm, const char *text, struct s3_checksum *ret_checksum) DFS_MUST_CHECK;
+[[nodiscard]] bool s3_checksum_parse(enum s3_algorithm algorithm, const char *text, struct s3_checksum *ret_checksum);
 bool s3_checksum_has_same_digest(const struct s3_checksum *a, const struct s3_checksum *b);
 
 #endif

@@ -28,7 +28,7 @@ struct s3_range {
 };
 
 /* `text` NULL, malformed or with several ranges: the whole object. false: the range cannot be satisfied. */
-bool s3_range_parse(const char *text, uint64_t size, struct s3_range *ret_range) DFS_MUST_CHECK;
+[[nodiscard]] bool s3_range_parse(const char *text, uint64_t size, struct s3_range *ret_range);
 /* x-amz-copy-source-range, which must have both ends within the object. */
 struct s3_error s3_range_parse_exact(const char *text, uint64_t size, struct s3_range *ret_range);
 

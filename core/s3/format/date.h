@@ -14,8 +14,8 @@ void s3_date_print_xml(dfs_wall_ns time_ns, char ret_text[S3_DATE_BYTES]);
 void s3_date_print_until(uint64_t time_s, char ret_text[S3_DATE_BYTES]); /* the same, also beyond 2554 */
 
 /* Accepts the first two forms, and "+0000" or "UTC" for "GMT". Earlier times than 1970 become 0. */
-bool s3_date_parse(const char *text, uint64_t *ret_time_s) DFS_MUST_CHECK;
+[[nodiscard]] bool s3_date_parse(const char *text, uint64_t *ret_time_s);
 /* Accepts the third form, with any fraction or none, and "+00:00" for "Z". */
-bool s3_date_parse_iso(const char *text, uint64_t *ret_time_s) DFS_MUST_CHECK;
+[[nodiscard]] bool s3_date_parse_iso(const char *text, uint64_t *ret_time_s);
 
 #endif

@@ -41,8 +41,8 @@ bool s3_signature_lacks_header(const struct s3_signature *signature, const struc
                                char ret_name[DFS_S3_HEAD_BYTES_MAX]);
 
 /* `cached` belongs to this secret; it is that of the signature afterwards. Call it before s3_head_adopt_parameters. */
-bool s3_signature_is_valid(const struct s3_signature *signature, const struct s3_head *head, const char *secret,
-                           struct s3_signing_key *cached) DFS_MUST_CHECK;
+[[nodiscard]] bool s3_signature_is_valid(const struct s3_signature *signature, const struct s3_head *head,
+                                         const char *secret, struct s3_signing_key *cached);
 
 /* The chain of signatures over the chunks of a body, which begins with that of the request. */
 struct s3_chain {
@@ -53,8 +53,8 @@ struct s3_chain {
 
 void s3_chain_init(struct s3_chain *chain, const struct s3_signature *signature, const struct s3_signing_key *key);
 /* Whether `claimed` is the next signature, for a chunk or the trailer with this SHA-256. */
-bool s3_chain_accepts(struct s3_chain *chain, bool is_trailer, const uint8_t digest[S3_SHA256_BYTES],
-                      const char *claimed) DFS_MUST_CHECK;
+[[nodiscard]] bool s3_chain_accepts(struct s3_chain *chain, bool is_trailer, const uint8_t digest[S3_SHA256_BYTES],
+                                    const char *claimed);
 
 /* Whether a signature of version 2 covers the parameter. Whoever has the request can add or drop any other. */
 bool s3_version_2_covers(const char *parameter);

@@ -32,26 +32,26 @@ void s3_text_element(struct s3_text *text, const char *name, const char *value);
 void s3_text_number_element(struct s3_text *text, const char *name, uint64_t value);
 
 /* Decodes in place. false: an escape is malformed or stands for NUL. */
-bool s3_percent_decode(char *string, bool plus_is_space) DFS_MUST_CHECK;
+[[nodiscard]] bool s3_percent_decode(char *string, bool plus_is_space);
 
 /* Writes 2 * count lowercase digits and a NUL. */
 void s3_hex_print(const uint8_t *bytes, size_t count, char *ret_digits);
 /* Reads 2 * count digits in either case, and stops at a NUL. */
-bool s3_hex_parse(const char *digits, size_t count, uint8_t *ret_bytes) DFS_MUST_CHECK;
+[[nodiscard]] bool s3_hex_parse(const char *digits, size_t count, uint8_t *ret_bytes);
 
 #define S3_BASE64_BYTES(count) (((count) + 2) / 3 * 4 + 1)
 #define S3_BASE64_DECODED_MAX 32
 void s3_base64_print(const uint8_t *bytes, size_t count, char *ret_string);
 /* false: the string is not what s3_base64_print writes for `count` bytes. */
-bool s3_base64_parse(const char *string, size_t count, uint8_t *ret_bytes) DFS_MUST_CHECK;
+[[nodiscard]] bool s3_base64_parse(const char *string, size_t count, uint8_t *ret_bytes);
 
 /* Decodes any amount, which may have line breaks. false: it is malformed. */
-bool s3_text_add_from_base64(struct s3_text *text, const char *string) DFS_MUST_CHECK;
+[[nodiscard]] bool s3_text_add_from_base64(struct s3_text *text, const char *string);
 
 /* Reads decimal digits. Returns what follows them; NULL: there are none. Values beyond INT64_MAX become INT64_MAX. */
 const char *s3_digits_parse(const char *string, uint64_t *ret_value);
 /* The same for a whole string. */
-bool s3_number_parse(const char *string, uint64_t *ret_value) DFS_MUST_CHECK;
+[[nodiscard]] bool s3_number_parse(const char *string, uint64_t *ret_value);
 
 bool s3_starts_with(const char *string, const char *prefix);
 bool s3_starts_ignoring_case(const char *string, const char *prefix);

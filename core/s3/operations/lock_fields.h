@@ -16,7 +16,7 @@ struct s3_error s3_take_locks(const struct s3_exchange *exchange, struct s3_obje
 bool s3_has_locks(const struct s3_object *object);
 
 /* Call this after s3_look_bucket.  false: the exchange has failed. */
-bool s3_bucket_accepts_locks(struct s3_exchange *exchange) DFS_MUST_CHECK;
+[[nodiscard]] bool s3_bucket_accepts_locks(struct s3_exchange *exchange);
 
 /* Adds those of exchange->found to the response. */
 void s3_add_lock_fields(struct s3_exchange *exchange);

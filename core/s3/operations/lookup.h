@@ -9,7 +9,7 @@
 
 /* What the answer to an s3_look_request says. Only a regular file or an explicit directory exists. false: the lookup
  * has failed. */
-bool s3_found_read(struct s3_found *found, const struct dfs_client_result *result) DFS_MUST_CHECK;
+[[nodiscard]] bool s3_found_read(struct s3_found *found, const struct dfs_client_result *result);
 
 /* Whether the ETag of exchange->found is an MD5 that is not cached (server/digests.h). Otherwise it is now final. */
 bool s3_found_lacks_etag(struct s3_exchange *exchange);
@@ -38,7 +38,7 @@ void s3_fail_commit(struct s3_exchange *exchange, const struct dfs_client_result
 /* Adds the header with the ID of the version that was committed. */
 void s3_target_add_version(struct s3_exchange *exchange, const struct dfs_client_result *result);
 /* Takes the target's headers, tags and locks from the request. false: the exchange has failed. */
-bool s3_target_describe(struct s3_exchange *exchange) DFS_MUST_CHECK;
+[[nodiscard]] bool s3_target_describe(struct s3_exchange *exchange);
 /* The ETag of the target after its commit. */
 void s3_target_etag(const struct s3_exchange *exchange, const struct dfs_client_result *result,
                     char ret_etag[S3_ETAG_BYTES]);

@@ -41,7 +41,7 @@ void s3_upload_find(struct s3_exchange *exchange, struct s3_upload *upload, s3_t
 void s3_upload_describe_checksum(const struct s3_upload *upload, struct s3_object *object);
 
 /* false: the exchange has failed. */
-bool s3_read_part_number(struct s3_exchange *exchange, uint32_t *ret_number) DFS_MUST_CHECK;
+[[nodiscard]] bool s3_read_part_number(struct s3_exchange *exchange, uint32_t *ret_number);
 /* A commit of the exchange's target as a part. It points into all arguments. */
 struct dfs_client_put s3_upload_part_put(const struct s3_exchange *exchange, const struct s3_upload *upload,
                                          uint32_t number, char path[S3_PATH_BYTES],

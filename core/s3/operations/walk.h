@@ -33,9 +33,9 @@ void s3_walk_stop(struct s3_exchange *exchange);
 void s3_walk_after(struct s3_walk *walk, const char *directory, const char *name);
 
 /* Reads a parameter such as max-keys. Larger values count as `most`. false: the exchange has failed. */
-bool s3_read_limit(struct s3_exchange *exchange, const char *name, uint32_t most, uint32_t *ret_limit) DFS_MUST_CHECK;
+[[nodiscard]] bool s3_read_limit(struct s3_exchange *exchange, const char *name, uint32_t most, uint32_t *ret_limit);
 /* Checks encoding-type, and that the parameters are UTF-8. false: the exchange has failed. */
-bool s3_check_listing(struct s3_exchange *exchange) DFS_MUST_CHECK;
+[[nodiscard]] bool s3_check_listing(struct s3_exchange *exchange);
 /* "" if it is absent. */
 const char *s3_parameter_or_empty(const struct s3_exchange *exchange, const char *name);
 const char *s3_listing_prefix(const struct s3_exchange *exchange); /* trimmed like a key */
@@ -50,6 +50,6 @@ void s3_owner_element(const struct s3_exchange *exchange, struct s3_text *xml, c
 
 /* An opaque continuation token for a key, and back. false: the exchange has failed. */
 void s3_token_element(struct s3_text *xml, const char *name, const char *key);
-bool s3_read_token(struct s3_exchange *exchange, const char *token, char ret_key[S3_PATH_BYTES]) DFS_MUST_CHECK;
+[[nodiscard]] bool s3_read_token(struct s3_exchange *exchange, const char *token, char ret_key[S3_PATH_BYTES]);
 
 #endif

@@ -26,7 +26,7 @@ struct s3_setting_name {
 };
 
 /* false: a bucket of this name cannot have settings. */
-bool s3_setting_name_init(struct s3_setting_name *name, const char *bucket, enum s3_setting_kind kind) DFS_MUST_CHECK;
+[[nodiscard]] bool s3_setting_name_init(struct s3_setting_name *name, const char *bucket, enum s3_setting_kind kind);
 /* The name of its file, and the parameter that selects it. */
 const char *s3_setting_word(enum s3_setting_kind kind);
 

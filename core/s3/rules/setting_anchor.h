@@ -38,7 +38,7 @@ struct s3_outdated_anchor {
 
 /* Advances *rest past the next anchor that a change of this kind ends, and encodes that. Those are the anchors of the
  * kind, and all that were copied from another directory. false: there is none. */
-bool s3_anchor_next_outdated(struct dfs_text *rest, enum s3_setting_kind kind, uint64_t inode,
-                             struct s3_outdated_anchor *ret_outdated) DFS_MUST_CHECK;
+[[nodiscard]] bool s3_anchor_next_outdated(struct dfs_text *rest, enum s3_setting_kind kind, uint64_t inode,
+                                           struct s3_outdated_anchor *ret_outdated);
 
 #endif

@@ -6,7 +6,7 @@
 #include "core/s3/server/exchange.h"
 
 /* Checks what the head says of the body. false: the exchange has failed. */
-bool s3_body_prepare(struct s3_exchange *exchange, const struct s3_payload_rules *rules) DFS_MUST_CHECK;
+[[nodiscard]] bool s3_body_prepare(struct s3_exchange *exchange, const struct s3_payload_rules *rules);
 
 /* After s3_body_prepare. Calls `then` once the whole body is verified. With `progress`, the body may exceed the
  * window. That is called after bytes have arrived, and in each step while the window is full; it makes room with
@@ -24,7 +24,7 @@ void s3_body_stop(struct s3_exchange *exchange);
 /* The most that a body without `progress` may have. */
 uint64_t s3_body_xml_max(const struct dfs_s3 *s3);
 /* Parses a body that was received. false: the exchange has failed. */
-bool s3_body_parse(struct s3_exchange *exchange, const char *root, s3_xml_visit visit, void *ctx) DFS_MUST_CHECK;
+[[nodiscard]] bool s3_body_parse(struct s3_exchange *exchange, const char *root, s3_xml_visit visit, void *ctx);
 
 /* For the host's commands and view. */
 size_t s3_body_room(const struct s3_exchange *exchange);
