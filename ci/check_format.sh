@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Checks that every C file is formatted as clang-format 14 does it with .clang-format.
+# Checks that every C file is formatted as clang-format 22 does it with .clang-format.
 #
 #   ci/check_format.sh [--fix]      --fix rewrites instead of complaining
 #   ci/check_format.sh --self-test
@@ -7,9 +7,9 @@ set -uo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
 . "$root/ci/lib.sh"
 
-tool=$(command -v clang-format-14 || command -v clang-format)
-[[ $("${tool:-false}" --version) == *"version 14."* ]] || {
-    echo "skipped: clang-format 14 is not installed, and other versions format differently"
+tool=$(command -v clang-format-22 || command -v clang-format)
+[[ $("${tool:-false}" --version) == *"version 22."* ]] || {
+    echo "skipped: clang-format 22 is not installed, and other versions format differently"
     exit 77
 }
 

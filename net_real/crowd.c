@@ -41,7 +41,7 @@ struct crowd {
 
 static struct crowd look(struct dfs_net *net, const struct dfs_net_conn *newcomer)
 {
-    uint8_t(*ips)[16] = dfs_alloc_zero_array(net->clients, sizeof *ips);
+    uint8_t (*ips)[16] = dfs_alloc_zero_array(net->clients, sizeof *ips);
     struct crowd crowd = {.count = 0};
     const uint8_t *most = NULL;
     unsigned count = 0;

@@ -10,7 +10,7 @@
 
 #include <sys/types.h>
 
-#define CSI_NO_GROUP ((gid_t)-1)
+#define CSI_NO_GROUP ((gid_t) - 1)
 
 /* Reads volume_mount_group, which may be empty. */
 bool csi_read_group(struct csi_call *call, const char *text, gid_t *ret_group);

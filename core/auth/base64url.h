@@ -5,7 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define DFS_BASE64URL_CHARS(bytes) (((bytes)*4 + 2) / 3)
+#define DFS_BASE64URL_CHARS(bytes) (((bytes) * 4 + 2) / 3)
 
 bool dfs_base64url_is_char(char c);
 

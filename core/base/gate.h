@@ -46,7 +46,7 @@ struct dfs_gate {
 /* `phase` is an lvalue of an enum type; env is a const struct dfs_env *. Needs core/env/trace.h. */
 #define DFS_GATE(env, gate, phase, to, why) \
     do { \
-        DFS_ASSERT(((gate)->edges[(phase)] >> (unsigned)(to)&1u) != 0); \
+        DFS_ASSERT(((gate)->edges[(phase)] >> (unsigned)(to) & 1u) != 0); \
         dfs_trace_state((env), (gate)->machine, (gate)->names[(phase)], (gate)->names[(to)], (why)); \
         (phase) = (to); \
     } while (0)

@@ -113,7 +113,7 @@ struct client_put {
     struct client_put_stored {
         uint32_t crc;
         uint32_t generation;
-    } * stored; /* by block; generation 0: not stored yet */
+    } *stored; /* by block; generation 0: not stored yet */
     size_t stored_room;
     uint32_t all_stored; /* each block below this is; dfs_client_put_stored moves it on */
     struct dfs_w_receipt *receipts;

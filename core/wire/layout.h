@@ -57,10 +57,13 @@
     static const struct dfs_field fields_##name_[] = {DFS_EXPAND(list_, type_, DFS_L_ALL)};
 
 #define DFS_LAYOUT_WITH(text_, name_, type_, open_, encoding_) \
-    { \
-        .name = (text_), .fields = fields_##name_, .count = sizeof fields_##name_ / sizeof fields_##name_[0], \
-        .bytes = sizeof(type_), .fixed = fixed_of_##name_, .open = (open_), .encoding = (encoding_) \
-    }
+    {.name = (text_), \
+     .fields = fields_##name_, \
+     .count = sizeof fields_##name_ / sizeof fields_##name_[0], \
+     .bytes = sizeof(type_), \
+     .fixed = fixed_of_##name_, \
+     .open = (open_), \
+     .encoding = (encoding_)}
 #define DFS_LAYOUT_OF(text_, name_, type_, open_) DFS_LAYOUT_WITH(text_, name_, type_, open_, DFS_ENCODING_ONLY)
 
 #endif

@@ -9,8 +9,8 @@
 #include <string.h>
 #include <time.h>
 
-#define MS(n) ((int64_t)(n)*1000000)
-#define S(n) ((int64_t)(n)*1000000000)
+#define MS(n) ((int64_t)(n) * 1000000)
+#define S(n) ((int64_t)(n) * 1000000000)
 
 /* Shared machines are noisy, so the best of this many runs counts. */
 #define RUNS 3

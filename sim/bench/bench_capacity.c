@@ -8,7 +8,7 @@
 #include <sys/resource.h>
 #include <time.h>
 
-#define S(n) ((int64_t)(n)*1000000000)
+#define S(n) ((int64_t)(n) * 1000000000)
 
 /* As large as a block's header, so that blocks are small but all different. */
 #define BLOCK_BYTES 256

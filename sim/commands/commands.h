@@ -11,115 +11,125 @@
  */
 
 #define SIM_OPTION_SEED(at, seen_at, otherwise) \
-    { \
-        .name = "seed", .argument = "N", .type = SIM_OPTION_NUMBER, .offset = (at), .seen = (seen_at), \
-        .max = INT64_MAX, .help = "the seed (default: " otherwise ")" \
-    }
+    {.name = "seed", \
+     .argument = "N", \
+     .type = SIM_OPTION_NUMBER, \
+     .offset = (at), \
+     .seen = (seen_at), \
+     .max = INT64_MAX, \
+     .help = "the seed (default: " otherwise ")"}
 
 /* For commands that take the seed from the scenario if none is given (sim_own_seed). */
 #define SIM_OPTION_OWN_SEED(at, seen_at) \
     SIM_OPTION_SEED(at, seen_at, "N if the scenario's \"description\" ends with \"Seed N.\", otherwise 1")
 
 #define SIM_OPTION_JOBS(at, most) \
-    { \
-        .name = "jobs", .letter = 'j', .argument = "N", .type = SIM_OPTION_NUMBER_32, .offset = (at), .min = 1, \
-        .max = (most), .help = "number of parallel processes (default: one per core)" \
-    }
+    {.name = "jobs", \
+     .letter = 'j', \
+     .argument = "N", \
+     .type = SIM_OPTION_NUMBER_32, \
+     .offset = (at), \
+     .min = 1, \
+     .max = (most), \
+     .help = "number of parallel processes (default: one per core)"}
 
 /* `then` says what happens after this time. */
 #define SIM_OPTION_TIME(at, seen_at, usual, then) \
-    { \
-        .name = "time", .argument = usual, .type = SIM_OPTION_DURATION, .offset = (at), .seen = (seen_at), .min = 1, \
-        .help = "after this time, " then \
-    }
+    {.name = "time", \
+     .argument = usual, \
+     .type = SIM_OPTION_DURATION, \
+     .offset = (at), \
+     .seen = (seen_at), \
+     .min = 1, \
+     .help = "after this time, " then}
 
 /* The time limit of one run. sim_command_seconds converts it for seconds_max. */
 #define SIM_OPTION_TIMEOUT(at) \
-    { \
-        .name = "timeout", .argument = "10m", .type = SIM_OPTION_DURATION, .offset = (at), .min = 1, \
-        .help = "kill a run that uses more CPU time than this, and count it as aborted (default: no limit)" \
-    }
+    {.name = "timeout", \
+     .argument = "10m", \
+     .type = SIM_OPTION_DURATION, \
+     .offset = (at), \
+     .min = 1, \
+     .help = "kill a run that uses more CPU time than this, and count it as aborted (default: no limit)"}
 
 #define SIM_OPTION_METADATA(at) \
-    { \
-        .name = "metadata", .argument = "N", .type = SIM_OPTION_NUMBER_32, .offset = (at), .min = 1, \
-        .max = SIM_METADATA_MAX, .help = "use N metadata servers, overriding SCENARIO" \
-    }
+    {.name = "metadata", \
+     .argument = "N", \
+     .type = SIM_OPTION_NUMBER_32, \
+     .offset = (at), \
+     .min = 1, \
+     .max = SIM_METADATA_MAX, \
+     .help = "use N metadata servers, overriding SCENARIO"}
 
 #define SIM_OPTION_FEATURES(at, swarm) \
-    { \
-        .name = "features", .type = SIM_OPTION_FLAG, .offset = (at), \
-        .help = "does not affect SCENARIO, which has all features unless it says otherwise" swarm \
-    }
+    {.name = "features", \
+     .type = SIM_OPTION_FLAG, \
+     .offset = (at), \
+     .help = "does not affect SCENARIO, which has all features unless it says otherwise" swarm}
 #define SIM_FEATURES_OF_SWARM ";\nthe swarm generates only new clusters, which need no migration"
 
 #define SIM_OPTION_RECOMMENDED(at, swarm) \
-    { \
-        .name = "recommended", .type = SIM_OPTION_FLAG, .offset = (at), \
-        .help = "set \"recommended\" in SCENARIO, unless it has that key" swarm \
-    }
+    {.name = "recommended", \
+     .type = SIM_OPTION_FLAG, \
+     .offset = (at), \
+     .help = "set \"recommended\" in SCENARIO, unless it has that key" swarm}
 #define SIM_RECOMMENDED_OF_SWARM ";\nthe swarm generates only default clusters"
 
 #define SIM_OPTION_PRIVATE(at) \
-    { \
-        .name = "private", .type = SIM_OPTION_FLAG, .offset = (at), \
-        .help = "use the private mount mode, unless SCENARIO sets mount_mode or \"posix\" in \"mount\"" \
-    }
+    {.name = "private", \
+     .type = SIM_OPTION_FLAG, \
+     .offset = (at), \
+     .help = "use the private mount mode, unless SCENARIO sets mount_mode or \"posix\" in \"mount\""}
 
 #define SIM_OPTION_SEALED(at) \
-    { \
-        .name = "sealed", .type = SIM_OPTION_FLAG, .offset = (at), \
-        .help = "turn on client-side encryption, overriding data_transport in SCENARIO" \
-    }
+    {.name = "sealed", \
+     .type = SIM_OPTION_FLAG, \
+     .offset = (at), \
+     .help = "turn on client-side encryption, overriding data_transport in SCENARIO"}
 
 #define SIM_OPTION_S3(at) \
-    { \
-        .name = "s3", .type = SIM_OPTION_FLAG, .offset = (at), \
-        .help = "the swarm generates only clusters with S3 gateways, and mounts that use the same paths" \
-    }
+    {.name = "s3", \
+     .type = SIM_OPTION_FLAG, \
+     .offset = (at), \
+     .help = "the swarm generates only clusters with S3 gateways, and mounts that use the same paths"}
 
 #define SIM_OPTION_ERASURE(at) \
-    { \
-        .name = "erasure", .type = SIM_OPTION_FLAG, .offset = (at), \
-        .help = "the swarm generates only clusters that convert their blocks to shards" \
-    }
+    {.name = "erasure", \
+     .type = SIM_OPTION_FLAG, \
+     .offset = (at), \
+     .help = "the swarm generates only clusters that convert their blocks to shards"}
 
 #define SIM_OPTION_PACKS(at) \
-    { \
-        .name = "packs", .type = SIM_OPTION_FLAG, .offset = (at), \
-        .help = "the swarm generates only clusters that pack small blocks" \
-    }
+    {.name = "packs", \
+     .type = SIM_OPTION_FLAG, \
+     .offset = (at), \
+     .help = "the swarm generates only clusters that pack small blocks"}
 
 #define SIM_OPTION_MOUNTS(at) \
-    { \
-        .name = "mounts", .type = SIM_OPTION_FLAG, .offset = (at), \
-        .help = "the swarm generates only clusters with mounts, in all modes" \
-    }
+    {.name = "mounts", \
+     .type = SIM_OPTION_FLAG, \
+     .offset = (at), \
+     .help = "the swarm generates only clusters with mounts, in all modes"}
 
 #define SIM_OPTION_TREES(at) \
-    { \
-        .name = "trees", .type = SIM_OPTION_FLAG, .offset = (at), \
-        .help = "the swarm generates only scenarios with restores, copies, imports and mirrors of trees" \
-    }
+    {.name = "trees", \
+     .type = SIM_OPTION_FLAG, \
+     .offset = (at), \
+     .help = "the swarm generates only scenarios with restores, copies, imports and mirrors of trees"}
 
 #define SIM_OPTION_WRITE_BEHIND(at) \
-    { \
-        .name = "write-behind", .type = SIM_OPTION_FLAG, .offset = (at), \
-        .help = "turn on write-behind in all mounts; the swarm then generates only clusters with mounts" \
-    }
+    {.name = "write-behind", \
+     .type = SIM_OPTION_FLAG, \
+     .offset = (at), \
+     .help = "turn on write-behind in all mounts; the swarm then generates only clusters with mounts"}
 
 #define SIM_OPTION_FILE(word, at, what) \
-    { \
-        .name = word, .argument = "FILE", .type = SIM_OPTION_OUTPUT, .offset = (at), .help = what \
-    }
+    {.name = word, .argument = "FILE", .type = SIM_OPTION_OUTPUT, .offset = (at), .help = what}
 
 #define SIM_OPTION_TRACE(at, of) SIM_OPTION_FILE("trace", at, of "write every event to FILE, one per line")
 #define SIM_OPTION_HTML(at, of) SIM_OPTION_FILE("html", at, of "write an interactive HTML report to FILE")
 
-#define SIM_OPTION_JSON(at, what) \
-    { \
-        .name = "json", .type = SIM_OPTION_FLAG, .offset = (at), .help = what \
-    }
+#define SIM_OPTION_JSON(at, what) {.name = "json", .type = SIM_OPTION_FLAG, .offset = (at), .help = what}
 
 extern const struct sim_command sim_command_init;
 extern const struct sim_command sim_command_run;

@@ -307,10 +307,7 @@ static void close_history(struct sim_run *run, void *arg)
     dfs_free(history->changes);
 }
 
-#define SENT(NAME) \
-    { \
-        DFS_MSG_##NAME, SIM_SENT | SIM_BLIND, sim_history_on_sent \
-    }
+#define SENT(NAME) {DFS_MSG_##NAME, SIM_SENT | SIM_BLIND, sim_history_on_sent}
 static const struct sim_message_hook replies[] = {
     SENT(STATUS),   SENT(PUT_DONE),  SENT(CHANGED),   SENT(MADE),        SENT(LOOKED),       SENT(XATTRS_DONE),
     SENT(GET_PLAN), SENT(STAT_DONE), SENT(LIST_PAGE), SENT(FOLDER_PAGE), SENT(OBJECTS_PAGE),

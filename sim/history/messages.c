@@ -17,11 +17,7 @@
 #define CHANGE(VERB) BY_PATH(VERB), .at = m->at, .session = m->session
 #define QUESTION(VERB) .verb = SIM_TREE_##VERB, .path = m->path, .at = m->at, .session = m->session
 #define TO .to_at = m->to_at, .to_path = m->to_path
-#define EXACT \
-    .has_exact = m->exact_count > 0, .exact = m->exact_count > 0 ? *m->exact : (struct dfs_w_exact) \
-    { \
-        0 \
-    }
+#define EXACT .has_exact = m->exact_count > 0, .exact = m->exact_count > 0 ? *m->exact : (struct dfs_w_exact){0}
 #define NAMED .named = m->object_version, .is_aware = m->knows_versions
 #define CLAIM NAMED, .bypasses = m->bypasses && may_bypass(message)
 #define WITH_LOCKS(...) \

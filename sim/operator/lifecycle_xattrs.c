@@ -9,7 +9,7 @@
 #define ACL_HEADER_BYTES 4
 #define ACL_ENTRY_BYTES 8
 #define ACL_ENTRIES 5
-#define ACL_PERMISSIONS(entry) (ACL_HEADER_BYTES + (entry)*ACL_ENTRY_BYTES + 2)
+#define ACL_PERMISSIONS(entry) (ACL_HEADER_BYTES + (entry) * ACL_ENTRY_BYTES + 2)
 
 static const char *const names[] = {[SIM_XATTR_ACL] = DFS_XATTR_ACCESS_ACL,
                                     [SIM_XATTR_CAPABILITY] = DFS_XATTR_CAPABILITY,

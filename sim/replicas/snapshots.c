@@ -50,7 +50,7 @@ const char *sim_facts_differ(const struct sim_facts *a, const struct sim_facts *
 {
 #define MEMBER(name) \
     { \
-#name, offsetof(struct sim_facts, name), sizeof a->name \
+        #name, offsetof(struct sim_facts, name), sizeof a->name \
     }
     static const struct {
         const char *name;

@@ -148,9 +148,7 @@ static enum dfs_status lost_read(struct dfs_key_reader *reader, const struct dfs
 }
 
 #define KIND(NAME, text, type_word, ...) \
-    { \
-        .name = text, .type = type_word, .group = 1, .seen = SEEN(kinds_seen[SIM_EXPECT_##NAME]), __VA_ARGS__ \
-    }
+    {.name = text, .type = type_word, .group = 1, .seen = SEEN(kinds_seen[SIM_EXPECT_##NAME]), __VA_ARGS__}
 #define OF_HOSTS .flags = DFS_KEY_FIXED, .offset = AT(hosts), .read = sim_hosts_read, .schema = SIM_HOSTS_SCHEMA
 #define WHAT .offset = 0, .read = what_read, .schema = "{\"type\":\"string\",\"minLength\":1}"
 

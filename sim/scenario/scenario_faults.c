@@ -218,20 +218,25 @@ static const struct dfs_keytable trigger_table = {
 /* These rows have no defaults, because all tables describe the same struct. */
 
 #define COUNT_ROW \
-    { \
-        .name = "count", .type = DFS_KEY_COUNT, .offset = AT(count), .min = 1, SIM_DRAWN(30, 1, 20), \
-        .help = "Number of messages or disk operations to affect before the fault ends." \
-    }
+    {.name = "count", \
+     .type = DFS_KEY_COUNT, \
+     .offset = AT(count), \
+     .min = 1, \
+     SIM_DRAWN(30, 1, 20), \
+     .help = "Number of messages or disk operations to affect before the fault ends."}
 #define PROBABILITY_ROW \
-    { \
-        .name = "probability", .type = DFS_KEY_SHARE, .offset = AT(ppb), .seen = SEEN(ppb_seen), \
-        .help = "Probability that each message or disk operation is affected (default: 1)." \
-    }
+    {.name = "probability", \
+     .type = DFS_KEY_SHARE, \
+     .offset = AT(ppb), \
+     .seen = SEEN(ppb_seen), \
+     .help = "Probability that each message or disk operation is affected (default: 1)."}
 #define FACTOR_ROW \
-    { \
-        .name = "factor", .type = DFS_KEY_COUNT, .offset = AT(factor), .min = 1, .max = FACTOR_MAX, \
-        .help = "The slowdown factor." \
-    }
+    {.name = "factor", \
+     .type = DFS_KEY_COUNT, \
+     .offset = AT(factor), \
+     .min = 1, \
+     .max = FACTOR_MAX, \
+     .help = "The slowdown factor."}
 #define HOST_ROW HOSTS_ROW("host", hosts, DFS_KEY_REQUIRED, .help = "The affected hosts.")
 
 static const struct dfs_conf_key slow_rows[] = {HOST_ROW, FACTOR_ROW};
@@ -422,18 +427,22 @@ static const struct dfs_conf_key wrong_address_rows[] = {
 static const struct dfs_keytable wrong_address_table = {.name = "wrong_address", SIM_ROWS(wrong_address_rows)};
 
 #define MESSAGE_ROW \
-    { \
-        .name = "message", .type = DFS_KEY_CUSTOM, .offset = AT(message), .read = sim_message_read, \
-        .schema = SIM_MESSAGE_SCHEMA, .help = "The message type (default: any)." \
-    }
+    {.name = "message", \
+     .type = DFS_KEY_CUSTOM, \
+     .offset = AT(message), \
+     .read = sim_message_read, \
+     .schema = SIM_MESSAGE_SCHEMA, \
+     .help = "The message type (default: any)."}
 
 #define MESSAGE_ROWS \
     HOSTS_ROW("from", from, 0, .help = "The sender (default: any host)."), \
         HOSTS_ROW("to", to, 0, .help = "The receiver (default: any host)."), MESSAGE_ROW, COUNT_ROW, PROBABILITY_ROW, \
-    { \
-        .name = "nth", .type = DFS_KEY_COUNT, .offset = AT(nth), .min = 1, SIM_DRAWN(30, 1, 20), \
-        .help = "Affect only the nth matching message after the fault starts." \
-    }
+        {.name = "nth", \
+         .type = DFS_KEY_COUNT, \
+         .offset = AT(nth), \
+         .min = 1, \
+         SIM_DRAWN(30, 1, 20), \
+         .help = "Affect only the nth matching message after the fault starts."}
 
 static const struct dfs_conf_key message_rows[] = {MESSAGE_ROWS};
 static const struct dfs_keytable message_table = {.name = "message_fault", SIM_ROWS(message_rows)};
@@ -701,9 +710,7 @@ static enum dfs_status rebalance_read(struct dfs_key_reader *reader, const struc
 /* ---- The fault ------------------------------------------------------------------------------------------------------------ */
 
 #define KIND(NAME, text, type_word, ...) \
-    { \
-        .name = text, .type = type_word, .group = 1, .seen = SEEN(kinds_seen[SIM_FAULT_##NAME]), __VA_ARGS__ \
-    }
+    {.name = text, .type = type_word, .group = 1, .seen = SEEN(kinds_seen[SIM_FAULT_##NAME]), __VA_ARGS__}
 #define BY_HAND(reader_function, schema_text) .offset = 0, .read = reader_function, .schema = schema_text
 #define OF_HOSTS .flags = DFS_KEY_FIXED, .offset = AT(hosts), .read = sim_hosts_read, .schema = SIM_HOSTS_SCHEMA
 #define HOST_OR(of_table, name) \

@@ -12,10 +12,14 @@
 #define FILES_MAX 1000000000
 
 #define GROUP_ROW(word, key_type, key_flags, member, low, high, what) \
-    { \
-        .name = (word), .type = (key_type), .flags = (key_flags), .offset = offsetof(struct sim_holds_group, member), \
-        .min = (low), .max = (high), SIM_NOT_DRAWN("it describes a real cluster"), .help = (what) \
-    }
+    {.name = (word), \
+     .type = (key_type), \
+     .flags = (key_flags), \
+     .offset = offsetof(struct sim_holds_group, member), \
+     .min = (low), \
+     .max = (high), \
+     SIM_NOT_DRAWN("it describes a real cluster"), \
+     .help = (what)}
 
 static const struct dfs_conf_key group_rows[] = {
     GROUP_ROW("files", DFS_KEY_COUNT, DFS_KEY_REQUIRED, files, 1, FILES_MAX, "The number of files in this group."),

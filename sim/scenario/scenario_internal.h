@@ -71,11 +71,14 @@ enum dfs_status sim_event_read(struct dfs_key_reader *reader, const struct dfs_j
 /* These keys are FIXED for the reader of the table, because sim_hosts_read draws hosts itself: {"between": ["d1",
  * "d4"]} only makes sense for hosts, and every host of a "one_of" must exist, drawn or not. */
 #define SIM_HOSTS_ROW(key, type_name, member, more_flags, ...) \
-    { \
-        .name = (key), .type = DFS_KEY_CUSTOM, .flags = DFS_KEY_FIXED | (more_flags), \
-        .offset = offsetof(type_name, member), .read = sim_hosts_read, \
-        .words = "a host such as \"d3\" or a set such as \"data\"", .schema = SIM_HOSTS_SCHEMA, __VA_ARGS__ \
-    }
+    {.name = (key), \
+     .type = DFS_KEY_CUSTOM, \
+     .flags = DFS_KEY_FIXED | (more_flags), \
+     .offset = offsetof(type_name, member), \
+     .read = sim_hosts_read, \
+     .words = "a host such as \"d3\" or a set such as \"data\"", \
+     .schema = SIM_HOSTS_SCHEMA, \
+     __VA_ARGS__}
 
 extern const struct dfs_keytable sim_work_table;
 extern const struct dfs_keytable sim_fault_table;
@@ -135,12 +138,14 @@ enum dfs_status sim_own_settle(struct dfs_key_reader *reader, const struct dfs_j
          .max = SIM_NETWORK_LATENCY_MAX_NS, \
          SIM_DRAWN(30, 20000, 30 * SIM_MS), \
          .help = "Latency of a disk sync (default: the value of `latency`)."}, \
-    { \
-        .name = "throughput", .type = DFS_KEY_RATE, .offset = offsetof(T, throughput_bytes_per_s), \
-        .seen = DFS_KEY_SEEN_AT(T, throughput_seen), .min = 1, .default_text = (throughput_default), \
-        SIM_DRAWN(100, 50 * SIM_MB, 500 * SIM_MB), \
-        .help = "Disk throughput in bytes per second. A disk performs one transfer at a time." \
-    }
+        {.name = "throughput", \
+         .type = DFS_KEY_RATE, \
+         .offset = offsetof(T, throughput_bytes_per_s), \
+         .seen = DFS_KEY_SEEN_AT(T, throughput_seen), \
+         .min = 1, \
+         .default_text = (throughput_default), \
+         SIM_DRAWN(100, 50 * SIM_MB, 500 * SIM_MB), \
+         .help = "Disk throughput in bytes per second. A disk performs one transfer at a time."}
 
 /* The keys "repeat" and "until" of a step or fault. `end_key` says which other key people may have meant by "until". */
 #define SIM_REPEAT_ROWS(type_name) \
@@ -150,11 +155,12 @@ enum dfs_status sim_own_settle(struct dfs_key_reader *reader, const struct dfs_j
      .min = 1, \
      SIM_DRAWN(15, 200 * SIM_MS, 5000 * SIM_MS), \
      .help = "The interval between repetitions."}, \
-    { \
-        .name = "until", .type = DFS_KEY_DURATION, .offset = offsetof(type_name, repeat.until_ns), \
-        .seen = DFS_KEY_SEEN_AT(type_name, repeat.until_seen), SIM_DRAWN(50, 10000 * SIM_MS, 19000 * SIM_MS), \
-        .help = "With `repeat`: the time after which the repetitions stop (default: the end of the scenario)." \
-    }
+        {.name = "until", \
+         .type = DFS_KEY_DURATION, \
+         .offset = offsetof(type_name, repeat.until_ns), \
+         .seen = DFS_KEY_SEEN_AT(type_name, repeat.until_seen), \
+         SIM_DRAWN(50, 10000 * SIM_MS, 19000 * SIM_MS), \
+         .help = "With `repeat`: the time after which the repetitions stop (default: the end of the scenario)."}
 enum dfs_status sim_repeat_check(struct dfs_key_reader *reader, const struct dfs_json_node *object, int64_t at_ns,
                                  const struct sim_repeat *repeat, const char *end_key);
 
@@ -182,11 +188,15 @@ void sim_expect_defaults(struct sim_expect *expect);
  * is empty for the struct itself. */
 #define SIM_NETWORK_LATENCY_MAX_NS (INT64_C(3600) * 1000000000)
 #define SIM_NETWORK_ROW(type_name, prefix, key, key_type, key_flags, field, field_seen, low, high, words, ...) \
-    { \
-        .name = (key), .type = (key_type), .flags = (key_flags), .offset = offsetof(type_name, prefix field), \
-        .seen = DFS_KEY_SEEN_AT(type_name, prefix field_seen), .min = (low), .max = (high), .help = (words), \
-        __VA_ARGS__ \
-    }
+    {.name = (key), \
+     .type = (key_type), \
+     .flags = (key_flags), \
+     .offset = offsetof(type_name, prefix field), \
+     .seen = DFS_KEY_SEEN_AT(type_name, prefix field_seen), \
+     .min = (low), \
+     .max = (high), \
+     .help = (words), \
+     __VA_ARGS__}
 #define SIM_NETWORK_ROWS(T, P) \
     SIM_NETWORK_ROW(T, P, "latency", DFS_KEY_DURATION, DFS_KEY_SPREAD, latency, latency_seen, 0, \
                     SIM_NETWORK_LATENCY_MAX_NS, \

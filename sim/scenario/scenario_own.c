@@ -11,10 +11,13 @@
 
 #define OF_REAL_CLUSTERS "it describes a real cluster"
 #define LABEL_ROW(word, member, what) \
-    { \
-        .name = (word), .type = DFS_KEY_TEXT, .flags = DFS_KEY_FIXED, .offset = AT(member), .size = SIM_LABEL_BYTES, \
-        SIM_NOT_DRAWN(OF_REAL_CLUSTERS), .help = (what) \
-    }
+    {.name = (word), \
+     .type = DFS_KEY_TEXT, \
+     .flags = DFS_KEY_FIXED, \
+     .offset = AT(member), \
+     .size = SIM_LABEL_BYTES, \
+     SIM_NOT_DRAWN(OF_REAL_CLUSTERS), \
+     .help = (what)}
 
 static const struct dfs_conf_key disk_rows[] = {SIM_DISK_ROWS(struct sim_disk_words, NULL, NULL)};
 static const struct dfs_keytable disk_table = {

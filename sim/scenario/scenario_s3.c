@@ -4,10 +4,13 @@
 #define GATEWAYS_DEFAULT 2
 
 #define ROW(key, key_type, member, low, high, usual, ...) \
-    { \
-        .name = (key), .type = (key_type), .offset = offsetof(struct sim_s3_words, member), .min = (low), \
-        .max = (high), .default_text = (usual), __VA_ARGS__ \
-    }
+    {.name = (key), \
+     .type = (key_type), \
+     .offset = offsetof(struct sim_s3_words, member), \
+     .min = (low), \
+     .max = (high), \
+     .default_text = (usual), \
+     __VA_ARGS__}
 
 static const struct dfs_conf_key rows[] = {
     ROW("gateways", DFS_KEY_COUNT, gateways, 1, SIM_GATEWAYS_MAX, NULL,

@@ -7,10 +7,13 @@
 #include <string.h>
 
 #define ROW(key, key_type, member, low, high, usual, ...) \
-    { \
-        .name = (key), .type = (key_type), .offset = offsetof(struct sim_trees_words, member), .min = (low), \
-        .max = (high), .default_text = (usual), __VA_ARGS__ \
-    }
+    {.name = (key), \
+     .type = (key_type), \
+     .offset = offsetof(struct sim_trees_words, member), \
+     .min = (low), \
+     .max = (high), \
+     .default_text = (usual), \
+     __VA_ARGS__}
 
 static const struct dfs_conf_key trees_rows[] = {
     ROW("runs", DFS_KEY_COUNT, runs, 1, 1000, NULL, .flags = DFS_KEY_REQUIRED,

@@ -2,10 +2,10 @@
 #include "sim/script/script_internal.h"
 
 #define FIELD(member, kind_) \
-    { \
-        .name = #member, .kind = (kind_), .offset = offsetof(TYPE, member), \
-        .width = sizeof(typeof(((TYPE *)NULL)->member)) \
-    }
+    {.name = #member, \
+     .kind = (kind_), \
+     .offset = offsetof(TYPE, member), \
+     .width = sizeof(typeof(((TYPE *)NULL)->member))}
 #define NUM(member) FIELD(member, DFS_FIELD_NUM)
 #define ID(member) FIELD(member, DFS_FIELD_ID)
 #define KEY(member) FIELD(member, DFS_FIELD_KEY)
@@ -14,31 +14,25 @@
 #define CHARS(member) FIELD(member, SCRIPT_FIELD_CHARS)
 #define TEXT(member) FIELD(member, DFS_FIELD_TEXT)
 #define NAMED(member, layout) \
-    { \
-        .name = #member, .kind = DFS_FIELD_PART, .offset = offsetof(TYPE, member), .part = &(layout) \
-    }
-#define PART(member, layout) \
-    { \
-        .name = "", .kind = DFS_FIELD_PART, .offset = offsetof(TYPE, member), .part = &(layout) \
-    }
+    {.name = #member, .kind = DFS_FIELD_PART, .offset = offsetof(TYPE, member), .part = &(layout)}
+#define PART(member, layout) {.name = "", .kind = DFS_FIELD_PART, .offset = offsetof(TYPE, member), .part = &(layout)}
 
 /* Layouts have counts of 32 bits, so this names the low half of a size_t. */
 #define LOW_HALF(member) \
     (offsetof(TYPE, member) + (__BYTE_ORDER__ == __ORDER_BIG_ENDIAN__ ? sizeof((TYPE *)NULL)->member - 4 : 0))
 #define LIST(member, layout) \
-    { \
-        .name = #member, .kind = DFS_FIELD_LIST, .offset = offsetof(TYPE, member), \
-        .count_offset = LOW_HALF(member##_count), .max = UINT16_MAX, .part = &(layout) \
-    }
+    {.name = #member, \
+     .kind = DFS_FIELD_LIST, \
+     .offset = offsetof(TYPE, member), \
+     .count_offset = LOW_HALF(member##_count), \
+     .max = UINT16_MAX, \
+     .part = &(layout)}
 #define POINTER(member, layout) \
-    { \
-        .name = #member, .kind = SCRIPT_FIELD_POINTER, .offset = offsetof(TYPE, member), .part = &(layout) \
-    }
+    {.name = #member, .kind = SCRIPT_FIELD_POINTER, .offset = offsetof(TYPE, member), .part = &(layout)}
 #define LAYOUT(...) \
-    { \
-        .fields = (const struct dfs_field[]){__VA_ARGS__}, \
-        .count = SCRIPT_COUNT(((const struct dfs_field[]){__VA_ARGS__})), .bytes = sizeof(TYPE) \
-    }
+    {.fields = (const struct dfs_field[]){__VA_ARGS__}, \
+     .count = SCRIPT_COUNT(((const struct dfs_field[]){__VA_ARGS__})), \
+     .bytes = sizeof(TYPE)}
 
 #define TYPE struct dfs_files_name
 static const struct dfs_layout files_name = LAYOUT(NUM(parent), STRING(name));
@@ -213,18 +207,9 @@ static const struct dfs_layout data_config =
 #undef TYPE
 static const struct dfs_layout none = {.fields = (const struct dfs_field[1]){{0}}};
 
-#define AUTH(NAME, layout) \
-    { \
-        DFS_ROLE_AUTH, DFS_AUTH_##NAME, #NAME, &(layout), "" \
-    }
-#define CLIENT(NAME, layout, defaults) \
-    { \
-        SCRIPT_CLIENT, DFS_CLIENT_##NAME, #NAME, &(layout), defaults \
-    }
-#define FILES(NAME, layout, defaults) \
-    { \
-        SCRIPT_CLIENT, DFS_FILES_##NAME, #NAME, &(layout), defaults \
-    }
+#define AUTH(NAME, layout) {DFS_ROLE_AUTH, DFS_AUTH_##NAME, #NAME, &(layout), ""}
+#define CLIENT(NAME, layout, defaults) {SCRIPT_CLIENT, DFS_CLIENT_##NAME, #NAME, &(layout), defaults}
+#define FILES(NAME, layout, defaults) {SCRIPT_CLIENT, DFS_FILES_##NAME, #NAME, &(layout), defaults}
 
 static const struct script_command commands[] = {
     AUTH(RELOAD, none),

@@ -468,7 +468,7 @@ static bool nearer(struct sim_scenario *scenario, size_t number)
     for (size_t i = 0; i < entries(scenario); i++) {
         const int64_t *other = at_of(scenario, i);
 
-        if (other != NULL && *other<at && * other> before)
+        if (other != NULL && *other < at && *other > before)
             before = *other;
     }
     const int64_t half = (at - before) / 2 / GRAIN_NS * GRAIN_NS;

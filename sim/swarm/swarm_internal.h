@@ -128,8 +128,8 @@ static inline bool chance(const struct swarm *swarm, enum draw what, uint64_t nu
     return sim_below(swarm_draw(swarm, what, number), 100) < percent;
 }
 
-#define MS(n) ((int64_t)(n)*1000000)
-#define S(n) ((int64_t)(n)*1000000000)
+#define MS(n) ((int64_t)(n) * 1000000)
+#define S(n) ((int64_t)(n) * 1000000000)
 
 #define COUNT_OF(array) (sizeof(array) / sizeof(array)[0])
 

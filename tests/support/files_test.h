@@ -128,10 +128,7 @@ static inline int tear_down(void **state)
 #define test_unstarted(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 /* Both hosts are programs that use libdfs. It has no commands for directories, attributes or locks. */
-#define library_test_with(name, start) \
-    { \
-#name " (libdfs)", name, start, tear_down, &r \
-    }
+#define library_test_with(name, start) {#name " (libdfs)", name, start, tear_down, &r}
 #define library_test(name) library_test_with(name, set_up_started)
 #define library_test_unstarted(name) library_test_with(name, set_up)
 

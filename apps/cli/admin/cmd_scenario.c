@@ -18,8 +18,7 @@
 
 #define NAME_BYTES (DFS_HOST_NAME_BYTES_MAX + 1)
 
-struct export
-{
+struct export {
     struct cli_survey survey;
     json_t *servers; /* the data servers that keep replicas, by name, each with its "machine" */
     json_t *hosts;

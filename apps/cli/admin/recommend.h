@@ -8,9 +8,7 @@
 
 /* The option --recommended of the commands that create a cluster. */
 #define CLI_OPTION_RECOMMENDED \
-    { \
-        "recommended", 0, NULL, "pin the defaults of a new cluster, so that meta.json cannot change them" \
-    }
+    {"recommended", 0, NULL, "pin the defaults of a new cluster, so that meta.json cannot change them"}
 
 /* Runs dfs config recommend. Returns the exit code. */
 int cli_config_recommend(const struct cli_options *cli, bool applies, bool yes);

@@ -5,9 +5,7 @@
 #include "apps/common/setup/service.h"
 
 #define HOST_OPTION_CONFIG_DIR \
-    { \
-        "config-dir", 0, "DIR", "this host's configuration directory; default: " SERVICE_CONFIG_DIR \
-    }
+    {"config-dir", 0, "DIR", "this host's configuration directory; default: " SERVICE_CONFIG_DIR}
 
 int cli_join(int argc, char **argv);
 int cli_host_list(int argc, char **argv);

@@ -168,7 +168,7 @@ static void on_report(void *ctx, const struct dfs_sync_report *report)
         warn(&host->local, report->path, report->words); /* only root could have kept the owners */
     } else if (report->news <= DFS_SYNC_MOVED && run->lists) {
         (void)snprintf(text, sizeof text, "%c%s\n%s", "+M-R"[report->news],
-                       run -> policy.is_file ? run->shown : report->path, report->words != NULL ? report->words : "");
+                       run->policy.is_file ? run->shown : report->path, report->words != NULL ? report->words : "");
         host->lines = dfs_grow_array(host->lines, host->lines_count, sizeof *host->lines);
         host->lines[host->lines_count++] = lib_copy_text(text);
     }

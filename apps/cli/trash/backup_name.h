@@ -13,7 +13,7 @@ struct backup_name {
     bool exists; /* a file has this name now */
     struct backup_version {
         uint64_t number, size_bytes, created_ms, removed_ms;
-    } * versions; /* in the trash, newest first; for dfs_free */
+    } *versions; /* in the trash, newest first; for dfs_free */
     size_t count;
 };
 

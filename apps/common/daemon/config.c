@@ -98,214 +98,214 @@ static enum dfs_status read_journal_servers(struct dfs_key_reader *reader, const
         {.name = "$schema", \
          .type = DFS_KEY_IGNORED, \
          .help = "Ignored by dfs; tells text editors where to find the JSON Schema of this file."}, \
-            {.name = "cluster", \
-             .type = DFS_KEY_CUSTOM, \
-             AT(cluster), \
-             .read = read_id, \
-             .schema = STRING_SCHEMA, \
-             .help = "The cluster's UUID; default: taken from the certificate."}, \
-            {.name = "node", \
-             .type = DFS_KEY_CUSTOM, \
-             AT(node), \
-             .read = read_id, \
-             .schema = STRING_SCHEMA, \
-             .help = "This server's UUID; default: taken from the certificate."}, \
-            {.name = "listen", \
-             .type = DFS_KEY_CUSTOM, \
-             AT(listen), \
-             .read = dfs_config_read_address, \
-             .schema = STRING_SCHEMA, \
-             .help = "Address to listen on, as HOST:PORT; default \"0.0.0.0:" port "\"."}, \
-            {.name = "advertise", \
-             .type = DFS_KEY_CUSTOM, \
-             .flags = DFS_KEY_FIXED, \
-             .roles = DFS_FOR_META | DFS_FOR_DATA, \
-             AT(advertise), \
-             .read = dfs_config_read_address, \
-             .schema = STRING_SCHEMA, \
-             .help = "Address at which clients and other servers reach this server; default: the value of listen. " \
-                     "If that is a wildcard address, a data server uses the local address of its route to the " \
-                     "metadata servers. A metadata server needs this setting only if its journal is in etcd."}, \
-            {.name = "auth", \
-             .type = DFS_KEY_CUSTOM, \
-             .roles = DFS_FOR_META | DFS_FOR_DATA, \
-             AT(auth), \
-             .read = dfs_config_read_addresses, \
-             .schema = STRING_SCHEMA, \
-             .help = "Addresses of the auth servers, which also renew certificates, such as \"auth1:" DFS_PORT_AUTH \
-                     ",auth2:" DFS_PORT_AUTH "\"; default \"127.0.0.1:" DFS_PORT_AUTH "\"."}, \
-            {.name = "follow", \
-             .type = DFS_KEY_CUSTOM, \
-             .roles = DFS_FOR_AUTH, \
-             AT(follow), \
-             .read = dfs_config_read_addresses, \
-             .schema = STRING_SCHEMA, \
-             .help = "Address of the primary auth server. If set, this server is a secondary that replicates the " \
-                     "primary's accounts and keys."}, \
-            {.name = "metadata", \
-             .type = DFS_KEY_CUSTOM, \
-             .roles = DFS_FOR_DATA, \
-             AT(metadata), \
-             .read = dfs_config_read_addresses, \
-             .schema = STRING_SCHEMA, \
-             .help = "Addresses of the metadata servers (TCP and UDP), as \"HOST:PORT,HOST:PORT\"; " \
-                     "default \"127.0.0.1:" DFS_PORT_META "\"."}, \
-            {.name = "http", \
-             .type = DFS_KEY_CUSTOM, \
-             .flags = DFS_KEY_FIXED, \
-             AT(http), \
-             .read = dfs_config_read_address, \
-             .schema = STRING_SCHEMA, \
-             .help = "Address for the HTTP endpoints /livez, /readyz and /metrics, or \"off\"; " \
-                     "default \"127.0.0.1:" http_port "\"."}, \
-            {.name = "name", \
-             .type = DFS_KEY_TEXT, \
-             .roles = DFS_FOR_META | DFS_FOR_DATA, \
-             TEXT_AT(name), \
-             .min = 0, \
-             .default_text = "", \
-             .help = "This server's name in commands and logs; if empty, the host name."}, \
-            {.name = "zone", \
-             .type = DFS_KEY_TEXT, \
-             .roles = DFS_FOR_DATA, \
-             TEXT_AT(zone), \
-             .min = 0, \
-             .default_text = "", \
-             .help = "This server's failure domain, such as a rack or a room. Replicas are spread across zones."}, \
-            {.name = "fast", \
-             .type = DFS_KEY_FLAG, \
-             .roles = DFS_FOR_DATA, \
-             AT(fast), \
-             .default_text = "false", \
-             .help = "This disk is kept for the directories with the storage label fast."}, \
-            {.name = "host", \
-             .type = DFS_KEY_TEXT, \
-             .roles = DFS_FOR_DATA, \
-             TEXT_AT(host), \
-             .min = 0, \
-             .default_text = "", \
-             .help = "The name of the physical machine that this server runs on; default: the server's advertised " \
-                     "IP address. A block's replicas are placed on different machines where possible."}, \
-            {.name = "capacity", \
-             .type = DFS_KEY_SIZE, \
-             .roles = DFS_FOR_DATA, \
-             AT(capacity_bytes), \
-             .default_text = "0B", \
-             .help = "Maximum disk space to use; 0B means the whole disk."}, \
-            {.name = "issuer", \
-             .type = DFS_KEY_TEXT, \
-             TEXT_AT(issuer), \
-             .min = 1, \
-             .default_text = "dfs", \
-             .help = "The issuer name that is written into access tokens and checked by all servers. It must be the " \
-                     "same throughout the cluster."}, \
-            {.name = "data_dir", \
-             .type = DFS_KEY_TEXT, \
-             TEXT_AT(data_dir), \
-             .min = 1, \
-             .default_text = "data", \
-             .help = "The server's data directory. It must not contain other files."}, \
-            {.name = "ca", \
-             .type = DFS_KEY_TEXT, \
-             TEXT_AT(ca), \
-             .min = 1, \
-             .default_text = "ca.pem", \
-             .help = "File with the cluster's CA certificate (PEM)."}, \
-            {.name = "certificate", \
-             .type = DFS_KEY_TEXT, \
-             TEXT_AT(certificate), \
-             .min = 1, \
-             .default_text = "node.pem", \
-             .help = "File with this server's certificate (PEM), signed by the cluster's CA."}, \
-            {.name = "key", \
-             .type = DFS_KEY_TEXT, \
-             TEXT_AT(key), \
-             .min = 1, \
-             .default_text = "node.key", \
-             .help = "File with the certificate's private key (PEM)."}, \
-            {.name = "root_secret", \
-             .type = DFS_KEY_TEXT, \
-             .roles = DFS_FOR_META, \
-             TEXT_AT(root_secret), \
-             .min = 1, \
-             .default_text = "root.secret", \
-             .help = "File with the root secret (64 hexadecimal digits). The keys that authorize access to blocks " \
-                     "are derived from this secret."}, \
-            {.name = "data_secrets", \
-             .type = DFS_KEY_TEXT, \
-             .roles = DFS_FOR_META, \
-             TEXT_AT(data_secrets), \
-             .min = 1, \
-             .default_text = "data.secrets", \
-             .help = "File with the master secrets for client-side encryption. Each file's key is derived from " \
-                     "one of them. To add a secret, run \"dfs cluster secret\"."}, \
-            {.name = "journal", \
-             .type = DFS_KEY_CHOICE, \
-             .roles = DFS_FOR_META, \
-             AT(journal), \
-             .words = DFS_JOURNAL_KINDS, \
-             .default_text = "local", \
-             .help = "Where the journal (the metadata's write-ahead log) is stored: " \
-                     "in data_dir, or in etcd, which lets several metadata servers share it and fail over."}, \
-            {.name = "journal_servers", \
-             .type = DFS_KEY_CUSTOM, \
-             .roles = DFS_FOR_META, \
-             AT(journal_servers), \
-             .read = read_journal_servers, \
-             .schema = STRING_SCHEMA, \
-             .help = "URLs of all etcd members, as \"https://HOST:2379,...\". Plain http is allowed only for " \
-                     "loopback addresses."}, \
-            {.name = "journal_ca", \
-             .type = DFS_KEY_TEXT, \
-             .roles = DFS_FOR_META, \
-             TEXT_AT(journal_ca), \
-             .min = 0, \
-             .default_text = "", \
-             .help = "File with etcd's CA certificate (PEM); if empty, the setting \"ca\" is used."}, \
-            {.name = "journal_certificate", \
-             .type = DFS_KEY_TEXT, \
-             .roles = DFS_FOR_META, \
-             TEXT_AT(journal_certificate), \
-             .min = 0, \
-             .default_text = "", \
-             .help = "File with the client certificate for etcd (PEM); if empty, the setting \"certificate\" is " \
-                     "used. The certificate's common name is the etcd user name."}, \
-            {.name = "journal_key", \
-             .type = DFS_KEY_TEXT, \
-             .roles = DFS_FOR_META, \
-             TEXT_AT(journal_key), \
-             .min = 0, \
-             .default_text = "", \
-             .help = "File with the private key of journal_certificate (PEM); if empty, the setting \"key\" is " \
-                     "used."}, \
-            {.name = "ca_key", \
-             .type = DFS_KEY_TEXT, \
-             .roles = DFS_FOR_AUTH, \
-             TEXT_AT(ca_key), \
-             .min = 0, \
-             .default_text = "", \
-             .help = "File with the CA's private key, used to issue server certificates; " \
-                     "if empty, this server issues none."}, \
-            {.name = "control", \
-             .type = DFS_KEY_TEXT, \
-             .roles = DFS_FOR_AUTH, \
-             TEXT_AT(control), \
-             .min = 1, \
-             .default_text = "auth.control", \
-             .help = "Unix socket through which \"dfs-auth user ...\" reaches the running server. Only the " \
-                     "socket's owner can connect."}, \
-            {.name = "log_level", \
-             .type = DFS_KEY_CHOICE, \
-             AT(log_level), \
-             .words = DFS_LOG_LEVELS, \
-             .default_text = "info", \
-             .help = "Minimum severity of logged messages; reloaded on SIGHUP."}, \
-            {.name = "log_format", \
-             .type = DFS_KEY_CHOICE, \
-             AT(log_format), \
-             .words = DFS_LOG_FORMATS, \
-             .default_text = "text", \
-             .help = "Format of log lines; --log-format overrides it."}, \
+        {.name = "cluster", \
+         .type = DFS_KEY_CUSTOM, \
+         AT(cluster), \
+         .read = read_id, \
+         .schema = STRING_SCHEMA, \
+         .help = "The cluster's UUID; default: taken from the certificate."}, \
+        {.name = "node", \
+         .type = DFS_KEY_CUSTOM, \
+         AT(node), \
+         .read = read_id, \
+         .schema = STRING_SCHEMA, \
+         .help = "This server's UUID; default: taken from the certificate."}, \
+        {.name = "listen", \
+         .type = DFS_KEY_CUSTOM, \
+         AT(listen), \
+         .read = dfs_config_read_address, \
+         .schema = STRING_SCHEMA, \
+         .help = "Address to listen on, as HOST:PORT; default \"0.0.0.0:" port "\"."}, \
+        {.name = "advertise", \
+         .type = DFS_KEY_CUSTOM, \
+         .flags = DFS_KEY_FIXED, \
+         .roles = DFS_FOR_META | DFS_FOR_DATA, \
+         AT(advertise), \
+         .read = dfs_config_read_address, \
+         .schema = STRING_SCHEMA, \
+         .help = "Address at which clients and other servers reach this server; default: the value of listen. " \
+                 "If that is a wildcard address, a data server uses the local address of its route to the " \
+                 "metadata servers. A metadata server needs this setting only if its journal is in etcd."}, \
+        {.name = "auth", \
+         .type = DFS_KEY_CUSTOM, \
+         .roles = DFS_FOR_META | DFS_FOR_DATA, \
+         AT(auth), \
+         .read = dfs_config_read_addresses, \
+         .schema = STRING_SCHEMA, \
+         .help = "Addresses of the auth servers, which also renew certificates, such as \"auth1:" DFS_PORT_AUTH \
+                 ",auth2:" DFS_PORT_AUTH "\"; default \"127.0.0.1:" DFS_PORT_AUTH "\"."}, \
+        {.name = "follow", \
+         .type = DFS_KEY_CUSTOM, \
+         .roles = DFS_FOR_AUTH, \
+         AT(follow), \
+         .read = dfs_config_read_addresses, \
+         .schema = STRING_SCHEMA, \
+         .help = "Address of the primary auth server. If set, this server is a secondary that replicates the " \
+                 "primary's accounts and keys."}, \
+        {.name = "metadata", \
+         .type = DFS_KEY_CUSTOM, \
+         .roles = DFS_FOR_DATA, \
+         AT(metadata), \
+         .read = dfs_config_read_addresses, \
+         .schema = STRING_SCHEMA, \
+         .help = "Addresses of the metadata servers (TCP and UDP), as \"HOST:PORT,HOST:PORT\"; " \
+                 "default \"127.0.0.1:" DFS_PORT_META "\"."}, \
+        {.name = "http", \
+         .type = DFS_KEY_CUSTOM, \
+         .flags = DFS_KEY_FIXED, \
+         AT(http), \
+         .read = dfs_config_read_address, \
+         .schema = STRING_SCHEMA, \
+         .help = "Address for the HTTP endpoints /livez, /readyz and /metrics, or \"off\"; " \
+                 "default \"127.0.0.1:" http_port "\"."}, \
+        {.name = "name", \
+         .type = DFS_KEY_TEXT, \
+         .roles = DFS_FOR_META | DFS_FOR_DATA, \
+         TEXT_AT(name), \
+         .min = 0, \
+         .default_text = "", \
+         .help = "This server's name in commands and logs; if empty, the host name."}, \
+        {.name = "zone", \
+         .type = DFS_KEY_TEXT, \
+         .roles = DFS_FOR_DATA, \
+         TEXT_AT(zone), \
+         .min = 0, \
+         .default_text = "", \
+         .help = "This server's failure domain, such as a rack or a room. Replicas are spread across zones."}, \
+        {.name = "fast", \
+         .type = DFS_KEY_FLAG, \
+         .roles = DFS_FOR_DATA, \
+         AT(fast), \
+         .default_text = "false", \
+         .help = "This disk is kept for the directories with the storage label fast."}, \
+        {.name = "host", \
+         .type = DFS_KEY_TEXT, \
+         .roles = DFS_FOR_DATA, \
+         TEXT_AT(host), \
+         .min = 0, \
+         .default_text = "", \
+         .help = "The name of the physical machine that this server runs on; default: the server's advertised " \
+                 "IP address. A block's replicas are placed on different machines where possible."}, \
+        {.name = "capacity", \
+         .type = DFS_KEY_SIZE, \
+         .roles = DFS_FOR_DATA, \
+         AT(capacity_bytes), \
+         .default_text = "0B", \
+         .help = "Maximum disk space to use; 0B means the whole disk."}, \
+        {.name = "issuer", \
+         .type = DFS_KEY_TEXT, \
+         TEXT_AT(issuer), \
+         .min = 1, \
+         .default_text = "dfs", \
+         .help = "The issuer name that is written into access tokens and checked by all servers. It must be the " \
+                 "same throughout the cluster."}, \
+        {.name = "data_dir", \
+         .type = DFS_KEY_TEXT, \
+         TEXT_AT(data_dir), \
+         .min = 1, \
+         .default_text = "data", \
+         .help = "The server's data directory. It must not contain other files."}, \
+        {.name = "ca", \
+         .type = DFS_KEY_TEXT, \
+         TEXT_AT(ca), \
+         .min = 1, \
+         .default_text = "ca.pem", \
+         .help = "File with the cluster's CA certificate (PEM)."}, \
+        {.name = "certificate", \
+         .type = DFS_KEY_TEXT, \
+         TEXT_AT(certificate), \
+         .min = 1, \
+         .default_text = "node.pem", \
+         .help = "File with this server's certificate (PEM), signed by the cluster's CA."}, \
+        {.name = "key", \
+         .type = DFS_KEY_TEXT, \
+         TEXT_AT(key), \
+         .min = 1, \
+         .default_text = "node.key", \
+         .help = "File with the certificate's private key (PEM)."}, \
+        {.name = "root_secret", \
+         .type = DFS_KEY_TEXT, \
+         .roles = DFS_FOR_META, \
+         TEXT_AT(root_secret), \
+         .min = 1, \
+         .default_text = "root.secret", \
+         .help = "File with the root secret (64 hexadecimal digits). The keys that authorize access to blocks " \
+                 "are derived from this secret."}, \
+        {.name = "data_secrets", \
+         .type = DFS_KEY_TEXT, \
+         .roles = DFS_FOR_META, \
+         TEXT_AT(data_secrets), \
+         .min = 1, \
+         .default_text = "data.secrets", \
+         .help = "File with the master secrets for client-side encryption. Each file's key is derived from " \
+                 "one of them. To add a secret, run \"dfs cluster secret\"."}, \
+        {.name = "journal", \
+         .type = DFS_KEY_CHOICE, \
+         .roles = DFS_FOR_META, \
+         AT(journal), \
+         .words = DFS_JOURNAL_KINDS, \
+         .default_text = "local", \
+         .help = "Where the journal (the metadata's write-ahead log) is stored: " \
+                 "in data_dir, or in etcd, which lets several metadata servers share it and fail over."}, \
+        {.name = "journal_servers", \
+         .type = DFS_KEY_CUSTOM, \
+         .roles = DFS_FOR_META, \
+         AT(journal_servers), \
+         .read = read_journal_servers, \
+         .schema = STRING_SCHEMA, \
+         .help = "URLs of all etcd members, as \"https://HOST:2379,...\". Plain http is allowed only for " \
+                 "loopback addresses."}, \
+        {.name = "journal_ca", \
+         .type = DFS_KEY_TEXT, \
+         .roles = DFS_FOR_META, \
+         TEXT_AT(journal_ca), \
+         .min = 0, \
+         .default_text = "", \
+         .help = "File with etcd's CA certificate (PEM); if empty, the setting \"ca\" is used."}, \
+        {.name = "journal_certificate", \
+         .type = DFS_KEY_TEXT, \
+         .roles = DFS_FOR_META, \
+         TEXT_AT(journal_certificate), \
+         .min = 0, \
+         .default_text = "", \
+         .help = "File with the client certificate for etcd (PEM); if empty, the setting \"certificate\" is " \
+                 "used. The certificate's common name is the etcd user name."}, \
+        {.name = "journal_key", \
+         .type = DFS_KEY_TEXT, \
+         .roles = DFS_FOR_META, \
+         TEXT_AT(journal_key), \
+         .min = 0, \
+         .default_text = "", \
+         .help = "File with the private key of journal_certificate (PEM); if empty, the setting \"key\" is " \
+                 "used."}, \
+        {.name = "ca_key", \
+         .type = DFS_KEY_TEXT, \
+         .roles = DFS_FOR_AUTH, \
+         TEXT_AT(ca_key), \
+         .min = 0, \
+         .default_text = "", \
+         .help = "File with the CA's private key, used to issue server certificates; " \
+                 "if empty, this server issues none."}, \
+        {.name = "control", \
+         .type = DFS_KEY_TEXT, \
+         .roles = DFS_FOR_AUTH, \
+         TEXT_AT(control), \
+         .min = 1, \
+         .default_text = "auth.control", \
+         .help = "Unix socket through which \"dfs-auth user ...\" reaches the running server. Only the " \
+                 "socket's owner can connect."}, \
+        {.name = "log_level", \
+         .type = DFS_KEY_CHOICE, \
+         AT(log_level), \
+         .words = DFS_LOG_LEVELS, \
+         .default_text = "info", \
+         .help = "Minimum severity of logged messages; reloaded on SIGHUP."}, \
+        {.name = "log_format", \
+         .type = DFS_KEY_CHOICE, \
+         AT(log_format), \
+         .words = DFS_LOG_FORMATS, \
+         .default_text = "text", \
+         .help = "Format of log lines; --log-format overrides it."}, \
     }
 
 static enum dfs_status check_journal(struct dfs_key_reader *reader, const struct dfs_json_node *object, void *base)

@@ -19,7 +19,7 @@ struct dialing {
     struct attempt {
         size_t index;
         dfs_time_ns ends_at;
-    } * attempts;
+    } *attempts;
     size_t count;
     enum dfs_dial_result *results;
 };

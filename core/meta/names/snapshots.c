@@ -125,8 +125,8 @@ static struct meta_result create(struct dfs_meta *meta, const struct meta_reques
     return result;
 }
 
-static struct meta_result delete (struct dfs_meta *meta, const struct meta_request *request,
-                                  const struct dfs_m_set_snapshot *body)
+static struct meta_result delete(struct dfs_meta *meta, const struct meta_request *request,
+                                 const struct dfs_m_set_snapshot *body)
 {
     const struct meta_snapshot *snapshot = NULL;
     const struct meta_result found = find_to_change(meta, request, body->name, body->tick, &snapshot);
@@ -153,7 +153,7 @@ struct meta_result meta_on_set_snapshot(struct dfs_meta *meta, struct meta_reque
                                         const struct dfs_m_set_snapshot *body)
 {
     if (body->deletes != 0)
-        return delete (meta, request, body);
+        return delete(meta, request, body);
     struct meta_folder *folder = NULL;
     const struct meta_result checked = check(meta, body->path, body->name, &folder);
 

@@ -18,7 +18,7 @@ static void recount(struct dfs_meta *meta, struct meta_version *version)
 {
     const bool is_lowered = (version->file.choice & META_CHOICE_BELOW) != 0;
     const uint8_t least = meta_seal_lost_secret_of(meta, version) != 0 ? META_COUNTED_UNREADABLE
-                          : is_lowered                                 ? 0
+                          : is_lowered ? 0
                                        : meta_version_traits(meta, version).copies_least;
 
     if (least == version->file.counted)

@@ -90,7 +90,7 @@ static struct meta_released unshare(struct dfs_meta *meta, struct meta_version *
     } else if (meta_version_is_sliced(version)) {
         meta_trees_drop(meta->trees, meta_trees_find(meta->trees, version->number), &held);
     }
-    version->file.flags &= (uint8_t) ~(META_FILE_COMPOSED | META_FILE_SLICED);
+    version->file.flags &= (uint8_t)~(META_FILE_COMPOSED | META_FILE_SLICED);
     if (held.count > 1)
         qsort(held.at, held.count, sizeof *held.at, compare_numbers);
     return held;

@@ -38,7 +38,7 @@ static uint32_t class_of(size_t text_bytes)
 static size_t class_bytes(uint32_t class)
 {
     if (class < META_PATHS_SMALL)
-        return SMALL_BYTES + SMALL_STEP * (size_t) class;
+        return SMALL_BYTES + SMALL_STEP * (size_t)class;
     return LAST_SMALL_BYTES + LARGE_STEP * (size_t)(class - META_PATHS_SMALL + 1);
 }
 
@@ -117,7 +117,7 @@ meta_path_no meta_paths_add(struct meta_paths *paths, meta_folder_no folder, boo
 
 static bool has_less_room_than(const struct meta_paths *paths, uint32_t names)
 {
-    for (uint32_t class = 0; class < META_PATHS_CLASSES; class ++) {
+    for (uint32_t class = 0; class < META_PATHS_CLASSES; class++) {
         if (paths->pools[class].count > PLACE_MASK - names)
             return true;
     }
@@ -146,7 +146,7 @@ meta_path_no meta_paths_each(const struct meta_paths *paths, meta_path_no *numbe
     uint32_t class = *number >> META_PATH_CLASS_SHIFT;
     uint32_t place = *number & PLACE_MASK;
 
-    for (; class < META_PATHS_CLASSES; class ++, place = 0) {
+    for (; class < META_PATHS_CLASSES; class++, place = 0) {
         while (place < paths->pools[class].used) {
             const meta_path_no at = class << META_PATH_CLASS_SHIFT | ++place;
 

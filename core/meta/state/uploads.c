@@ -127,7 +127,7 @@ void meta_placed_receipt(struct meta_placed_copy *copy, uint64_t incarnation, ui
         return;
     if (incarnation != copy->incarnation || change != copy->change)
         copy->flags &=
-            (uint8_t) ~(META_PLACED_DURABLE | META_PLACED_BAD | META_PLACED_UNREAD); /* said of an older copy */
+            (uint8_t)~(META_PLACED_DURABLE | META_PLACED_BAD | META_PLACED_UNREAD); /* said of an older copy */
     copy->flags |= durable ? META_PLACED_RECEIPT | META_PLACED_DURABLE : META_PLACED_RECEIPT;
     copy->incarnation = incarnation;
     copy->change = change;
@@ -135,7 +135,7 @@ void meta_placed_receipt(struct meta_placed_copy *copy, uint64_t incarnation, ui
 
 void meta_placed_lost(struct meta_placed_copy *copy, uint64_t incarnation, uint64_t change, uint8_t flags)
 {
-    copy->flags &= (uint8_t) ~(META_PLACED_STORED | META_PLACED_CHECKED | META_PLACED_BAD | META_PLACED_UNREAD);
+    copy->flags &= (uint8_t)~(META_PLACED_STORED | META_PLACED_CHECKED | META_PLACED_BAD | META_PLACED_UNREAD);
     if (is_outdated(copy, incarnation, change))
         return; /* a receipt has come already for the copy that was written after this one */
     copy->flags = flags;

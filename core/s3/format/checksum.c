@@ -100,7 +100,7 @@ void s3_hashes_free(struct s3_hashes *hashes)
 
 static uint64_t crc64(const struct s3_hashes *hashes, uint64_t before, const uint8_t *at, size_t count)
 {
-    const uint64_t(*table)[256] = hashes->crc64;
+    const uint64_t (*table)[256] = hashes->crc64;
     uint64_t crc = ~before;
 
     for (; count >= SLICES; count -= SLICES, at += SLICES) {

@@ -22,8 +22,8 @@ static uint32_t slow_crc32c(const uint8_t *bytes, size_t count)
 
 static void the_vectors_of_rfc_3720_hold(void **state)
 {
-    static const uint8_t read_pdu[48] = {
-        0x01, 0xc0, [16] = 0x14, [22] = 0x04, [27] = 0x14, [31] = 0x18, [32] = 0x28, [40] = 0x02};
+    static const uint8_t read_pdu[48] = {0x01,        0xc0,        [16] = 0x14, [22] = 0x04,
+                                         [27] = 0x14, [31] = 0x18, [32] = 0x28, [40] = 0x02};
     uint8_t bytes[32];
 
     (void)state;

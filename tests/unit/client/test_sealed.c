@@ -245,10 +245,7 @@ static int open_rig_with_threads(void **state)
     return rc;
 }
 
-#define WITH_THREADS(name) \
-    { \
-#name "_with_threads", name, open_rig_with_threads, close_rig, NULL \
-    }
+#define WITH_THREADS(name) {#name "_with_threads", name, open_rig_with_threads, close_rig, NULL}
 
 /* Tier: quick. */
 int main(void)

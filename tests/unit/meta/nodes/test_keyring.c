@@ -42,7 +42,7 @@ struct model {
     struct model_position {
         uint64_t hash;
         uint16_t index;
-    } * positions;
+    } *positions;
     size_t count;
 };
 
