@@ -19,6 +19,7 @@
 #include "core/meta/server/parked.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/server/observer.h"
+#include "core/meta/server/task.h"
 #include "core/wire/cause.h"
 #include "core/meta/state/blockmap.h"
 
@@ -254,7 +255,7 @@ static void handle_parked(struct dfs_meta *meta, struct meta_peer *peer, uint32_
         handle(meta, peer, request, number, body);
 }
 
-dfs_time_ns meta_dispatch_parked(struct dfs_meta *meta)
+static dfs_time_ns dispatch_parked(struct dfs_meta *meta)
 {
     return meta_parked_step(meta, handle_parked);
 }
@@ -426,3 +427,5 @@ void meta_dispatch(struct dfs_meta *meta, const struct dfs_event *event)
     }
     dfs_unreachable("unexpected event type");
 }
+
+const struct meta_task meta_parked_task = {.step = dispatch_parked};

@@ -10,9 +10,6 @@
 /* EV_OPEN, EV_RECV or EV_CLOSED of a connection. One whose peer is closed already is ignored. */
 void meta_dispatch(struct dfs_meta *meta, const struct dfs_event *event);
 
-/* Handles again the parked requests that are due. Returns the next deadline (mono). */
-dfs_time_ns meta_dispatch_parked(struct dfs_meta *meta);
-
 /* Why a server with a shared journal does not serve, as it tells its clients. */
 enum dfs_outage meta_dispatch_outage(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX]);
 

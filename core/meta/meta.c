@@ -1,29 +1,17 @@
 /*
- * meta.c - the entry points of the metadata server: each event goes to the module that it is for, and each module is asked when it wants to be woken.
+ * meta.c - the entry points of the metadata server: each event goes to the module that it is for, and then the
+ * tasks of tasks.def run.
  */
 #include "core/meta/meta.h"
 
 #include "core/base/mem.h"
 #include "core/meta/access/hello.h"
 #include "core/meta/admin/handover.h"
-#include "core/meta/admin/services.h"
 #include "core/meta/content/backup.h"
-#include "core/meta/content/expiry.h"
-#include "core/meta/content/shortage.h"
-#include "core/meta/copies/compare.h"
-#include "core/meta/copies/deep.h"
-#include "core/meta/copies/doubts.h"
-#include "core/meta/copies/drains.h"
-#include "core/meta/copies/rebalance.h"
-#include "core/meta/copies/removals.h"
-#include "core/meta/copies/replication.h"
+#include "core/meta/copies/copymap.h"
+#include "core/meta/copies/disputes.h"
 #include "core/meta/copies/safety.h"
-#include "core/meta/copies/scan.h"
 #include "core/meta/copies/transfers.h"
-#include "core/meta/copies/trim.h"
-#include "core/meta/copies/missed.h"
-#include "core/meta/copies/unfinished.h"
-#include "core/meta/copies/verify.h"
 #include "core/meta/dispatch.h"
 #include "core/meta/failover/candidacy.h"
 #include "core/meta/failover/donor.h"
@@ -35,12 +23,10 @@
 #include "core/meta/journal/tail.h"
 #include "core/meta/members/heartbeat.h"
 #include "core/meta/members/members.h"
-#include "core/meta/members/step.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/boot.h"
 #include "core/meta/persist/checkpoint.h"
-#include "core/meta/failover/discovery.h"
 #include "core/meta/failover/export.h"
 #include "core/meta/failover/fetch.h"
 #include "core/meta/failover/own_disk.h"
@@ -53,19 +39,15 @@
 #include "core/meta/failover/servers.h"
 #include "core/meta/persist/space.h"
 #include "core/meta/failover/standby.h"
-#include "core/meta/failover/upgrade.h"
 #include "core/meta/persist/earlier.h"
-#include "core/meta/reclaim/reclaim.h"
 #include "core/meta/server/parked.h"
 #include "core/meta/server/reply.h"
-#include "core/meta/sessions/recall.h"
-#include "core/meta/sessions/reservations.h"
 #include "core/meta/sessions/lock_states.h"
+#include "core/meta/sessions/session.h"
 #include "core/meta/sessions/session_states.h"
-#include "core/meta/snapshots/schedules.h"
 #include "core/meta/snapshots/take.h"
-#include "core/meta/copies/labels.h"
-#include "core/meta/copies/conversions.h"
+#include "core/meta/state/uploads.h"
+#include "core/meta/tasks.h"
 
 #include <string.h>
 
@@ -140,7 +122,6 @@ struct dfs_meta *dfs_meta_new(const struct dfs_meta_config *config, const struct
     meta->donor = dfs_alloc_zero(sizeof *meta->donor);
     meta_recovery_init(meta);
     meta_servers_init(meta);
-    meta_discovery_init(meta);
     meta->own_disk = dfs_alloc_zero(sizeof *meta->own_disk);
     meta->handover = dfs_alloc_zero(sizeof *meta->handover);
     meta_export_init(meta);
@@ -156,32 +137,10 @@ struct dfs_meta *dfs_meta_new(const struct dfs_meta_config *config, const struct
     meta_nodes_init(meta);
     meta_keys_init(meta);
     meta_position_init(meta);
-    meta_following_init(meta);
-    meta_space_init(meta);
-    meta_presence_init(meta);
     meta_checkpoint_init(meta);
     meta_copymap_init(meta);
-    meta_transfers_init(meta);
-    meta_scans_init(meta);
-    meta_safety_init(meta);
-    meta_removals_init(meta);
-    meta_verifies_init(meta);
     meta_disputes_init(meta);
-    meta_comparisons_init(meta);
-    meta_drains_init(meta);
-    meta_deep_checks_init(meta);
-    meta_doubts_init(meta);
-    meta_unfinished_init(meta);
-    meta_missed_init(meta);
-    meta_trims_init(meta);
-    meta_rebalance_init(meta);
-    meta_labels_init(meta);
-    meta_conversions_init(meta);
-    meta_members_init(meta);
-    meta_hello_init(meta);
-    meta_backup_init(meta);
-    meta_shortages_init(meta);
-    meta->taking = dfs_alloc_zero(sizeof *meta->taking);
+    meta_tasks_init(meta);
     return meta;
 }
 
@@ -195,32 +154,11 @@ void dfs_meta_free(struct dfs_meta *meta)
     meta_clients_close(meta);
     meta_parked_close(meta);
     meta_boot_close(meta);
-    meta_backup_close(meta);
-    meta_reclaim_close(meta);
-    meta_hello_close(meta);
-    meta_members_close(meta);
     meta_nodes_close(meta); /* before the modules that have parts of its records */
-    meta_conversions_close(meta);
-    meta_labels_close(meta);
-    meta_rebalance_close(meta);
-    meta_trims_close(meta);
-    meta_missed_close(meta);
-    meta_unfinished_close(meta);
-    meta_doubts_close(meta);
-    meta_deep_checks_close(meta);
-    meta_drains_close(meta);
-    meta_comparisons_close(meta);
+    meta_tasks_close(meta);
     meta_disputes_close(meta);
-    meta_verifies_close(meta);
-    meta_removals_close(meta);
-    meta_safety_close(meta);
-    meta_scans_close(meta);
-    meta_transfers_close(meta);
     meta_copymap_close(meta);
     meta_checkpoint_close(meta);
-    meta_presence_close(meta);
-    meta_space_close(meta);
-    meta_following_close(meta);
     meta_position_close(meta);
     meta_keys_close(meta);
     meta_state_close(meta);
@@ -228,10 +166,8 @@ void dfs_meta_free(struct dfs_meta *meta)
     dfs_free(meta->uploads);
     meta_fetch_close(meta);
     meta_export_close(meta);
-    dfs_free(meta->discovery);
     dfs_free(meta->own_disk);
     dfs_free(meta->handover);
-    dfs_free(meta->taking);
     meta_servers_close(meta);
     meta_recovery_close(meta);
     meta_donor_close(meta->donor);
@@ -379,10 +315,7 @@ static void end_restore(struct dfs_meta *meta, const struct meta_after *after)
 /* Requests are decided from now on. */
 static void on_serving(struct dfs_meta *meta)
 {
-    meta_members_start(meta);
-    meta_clients_start(meta);
-    meta_replication_start(meta);
-    meta_snapshots_start(meta);
+    meta_tasks_start(meta);
     if (meta->restored && meta_restored_orphan_hidden(meta))
         meta_after_sync(meta, end_restore, &(struct meta_after){.id = {{0}}}); /* a crash until then repeats it */
     else
@@ -587,20 +520,6 @@ static dfs_time_ns log_step(struct dfs_meta *meta)
 
 /* Step --------------------------------------------------------------------------------------------------- */
 
-/* Writes down what was served since the last time. Returns when it wants to be asked again. */
-static dfs_time_ns on_served(struct dfs_meta *meta)
-{
-    if (meta->space->is_short)
-        return DFS_NEVER; /* a full disk may stay full for days: later all at once */
-    if (meta->now - meta->served_since >= META_SERVED_EVERY_NS) {
-        meta_append(meta, META_RECORD_SERVED, &(struct meta_r_served){.served_ms = meta_served_ms(meta)});
-        meta_lost_recall(meta);
-        meta_unfinished_step(meta);
-        meta_missed_step(meta);
-    }
-    return dfs_time_add(meta->served_since, META_SERVED_EVERY_NS);
-}
-
 static void on_event(struct dfs_meta *meta, const struct dfs_event *event)
 {
     switch (event->kind) {
@@ -635,46 +554,11 @@ static void on_event(struct dfs_meta *meta, const struct dfs_event *event)
     case DFS_EV_SENT:
     case DFS_EV_SOURCE:
     case DFS_EV_SINK:
-        return; /* time is handled in on_time; the others are not for metadata */
+        return; /* the tasks handle time; the others are not for metadata */
     case DFS_EV_COUNT:
         break;
     }
     dfs_unreachable("unexpected event type");
-}
-
-/* What does not wait for events. Returns when it wants to be asked again. */
-static dfs_time_ns on_time(struct dfs_meta *meta)
-{
-    meta_discovery_step(meta);
-    dfs_time_ns next = meta_conns_step(meta);
-
-    next = dfs_time_min(next, meta_hello_step(meta));
-    next = dfs_time_min(next, meta_space_step(meta));
-    next = dfs_time_min(next, meta_rehearsal_step(meta));
-    if (meta_is_serving(meta) || (meta->phase == META_FOLLOWING && !meta_fetch_is_running(meta)))
-        next = dfs_time_min(next, meta_presence_step(meta));
-    if (meta_is_serving(meta)) {
-        meta_upgrade_step(meta);
-        next = dfs_time_min(next, on_served(meta));
-        next = dfs_time_min(next, meta_sessions_step(meta));
-        next = dfs_time_min(next, meta_dispatch_parked(meta));
-        next = dfs_time_min(next, meta_reservations_step(meta));
-        meta_leases_step(meta);
-        next = dfs_time_min(next, meta_schedules_step(meta));
-        next = dfs_time_min(next, meta_snapshots_step(meta));
-        next = dfs_time_min(next, meta_reclaim_step(meta));
-        next = dfs_time_min(next, meta_expiry_step(meta));
-        next = dfs_time_min(next, meta_backup_step(meta));
-        next = dfs_time_min(next, meta_services_step(meta));
-        next = dfs_time_min(next, meta_replication_step(meta));
-        next = dfs_time_min(next, meta_members_step(meta));
-        next = dfs_time_min(next, meta_labels_step(meta));
-        next = dfs_time_min(next, meta_standby_probes_step(meta, &meta->servers->probes));
-        meta_following_step(meta);
-        next = dfs_time_min(
-            next, meta_auth_primary_step(meta, &meta->hello->primary, dfs_verifier_has_keys(meta->hello->verifier)));
-    }
-    return next;
 }
 
 dfs_time_ns dfs_meta_step(struct dfs_meta *meta, const struct dfs_event *event)
@@ -704,7 +588,7 @@ dfs_time_ns dfs_meta_step(struct dfs_meta *meta, const struct dfs_event *event)
     if (!meta->commands->is_stop_asked)
         meta_handover_step(meta);
     if (meta->phase != META_FAILED && meta->phase != META_STOPPED) {
-        next = on_time(meta);
+        next = meta_tasks_step(meta);
         if (!meta_lead_is_alone(meta->lead))
             next = dfs_time_min(next, meta_in_sync_step(meta));
         if (meta->phase == META_SERVING || meta->phase == META_STOPPING || meta->phase == META_FOLLOWING) {

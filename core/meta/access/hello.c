@@ -11,6 +11,7 @@
 #include "core/meta/persist/position.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
+#include "core/meta/server/task.h"
 #include "core/wire/host_login.h"
 #include "core/wire/release.h"
 #include "core/wire/previous.h"
@@ -79,7 +80,7 @@ static void follow_hosts(struct dfs_meta *meta)
     hello->keys_due = meta->now;
 }
 
-void meta_hello_init(struct dfs_meta *meta)
+static void hello_init(struct dfs_meta *meta)
 {
     struct dfs_verifier_config config = {.leeway_s = meta->config.token_leeway_ns / DFS_SECONDS,
                                          .cache_max = meta->config.token_cache};
@@ -92,7 +93,7 @@ void meta_hello_init(struct dfs_meta *meta)
     name_servers(meta);
 }
 
-void meta_hello_close(struct dfs_meta *meta)
+static void hello_close(struct dfs_meta *meta)
 {
     dfs_verifier_free(meta->hello->verifier);
     dfs_free(meta->hello);
@@ -136,7 +137,7 @@ static void tell_clock(struct dfs_meta *meta)
     }
 }
 
-dfs_time_ns meta_hello_step(struct dfs_meta *meta)
+static dfs_time_ns hello_step(struct dfs_meta *meta)
 {
     if (meta_token_clock_moved(meta))
         tell_clock(meta);
@@ -502,3 +503,12 @@ bool meta_claims_hold(struct dfs_meta *meta, struct meta_peer *peer, uint32_t re
     }
     return true;
 }
+
+const struct meta_task meta_hello_task = {.init = hello_init, .close = hello_close, .step = hello_step};
+
+static dfs_time_ns auth_primary_step(struct dfs_meta *meta)
+{
+    return meta_auth_primary_step(meta, &meta->hello->primary, dfs_verifier_has_keys(meta->hello->verifier));
+}
+
+const struct meta_task meta_auth_primary_task = {.step = auth_primary_step};

@@ -32,16 +32,11 @@ struct meta_hello {
     char away[DFS_WORDS_BYTES_MAX]; /* the same, when none of them answered in the last round; "": one did */
 };
 
-void meta_hello_init(struct dfs_meta *meta);
-void meta_hello_close(struct dfs_meta *meta);
-
 /* Asks auth for its keys now, and from then on again and again. */
 /* Sets peer->version at HELLO and JOIN. false: no version is agreed, and the message was answered. */
 bool meta_hello_agrees(const struct dfs_meta *meta, struct meta_peer *peer, const struct dfs_incoming *in);
 
 void meta_hello_start(struct dfs_meta *meta);
-/* Returns the next deadline (mono). */
-dfs_time_ns meta_hello_step(struct dfs_meta *meta);
 /* For struct meta_reports: a connection to auth has ended. Tokens that waited for keys are checked. */
 void meta_hello_auth_closed(struct dfs_meta *meta, const struct meta_peer *closed);
 /* Called before that, by whoever knows why. `words` is a clause, valid during the step; NULL: the status says it. */

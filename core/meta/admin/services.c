@@ -8,6 +8,7 @@
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/hosts.h"
 #include "core/meta/server/reply.h"
+#include "core/meta/server/task.h"
 #include "core/meta/sessions/session.h"
 #include "core/wire/service.h"
 
@@ -92,7 +93,7 @@ static bool has_lost_its_host(const struct dfs_meta *meta, const struct meta_ser
             meta_hosts_find(&meta->hosts->record, &service->reporter) == NULL);
 }
 
-dfs_time_ns meta_services_step(struct dfs_meta *meta)
+static dfs_time_ns services_step(struct dfs_meta *meta)
 {
     struct meta_services *services = meta->services;
     const struct meta_service *service;
@@ -272,3 +273,5 @@ void meta_services_forget_nightly(struct dfs_meta *meta)
             forget(meta, &service->entry);
     }
 }
+
+const struct meta_task meta_services_task = {.step = services_step};

@@ -15,9 +15,6 @@
 /* Whether the service fails the check SERVICE_FAILED. */
 bool meta_service_fails(const struct dfs_meta *meta, const struct dfs_w_service_entry *entry);
 
-/* Marks overdue services, and forgets the backups of removed control hosts. Returns the next deadline (mono). */
-dfs_time_ns meta_services_step(struct dfs_meta *meta);
-
 /* FORGET of a service: removes the entries of all accounts that have this name. */
 struct meta_result meta_services_forget(struct dfs_meta *meta, const struct meta_peer *peer, struct dfs_text name);
 

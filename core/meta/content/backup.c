@@ -12,6 +12,7 @@
 #include "core/meta/persist/settings.h"
 #include "core/meta/failover/export.h"
 #include "core/meta/server/reply.h"
+#include "core/meta/server/task.h"
 #include "core/meta/sessions/session.h"
 #include "core/meta/state/namespace.h"
 #include "core/meta/state/services.h"
@@ -51,12 +52,12 @@ struct meta_backup {
 
 /* Init and close ----------------------------------------------------------------------------------------- */
 
-void meta_backup_init(struct dfs_meta *meta)
+static void backup_init(struct dfs_meta *meta)
 {
     meta->backup = dfs_alloc_zero(sizeof *meta->backup);
 }
 
-void meta_backup_close(struct dfs_meta *meta)
+static void backup_close(struct dfs_meta *meta)
 {
     if (meta->backup->page != NULL)
         dfs_buf_unref(meta->backup->page);
@@ -112,7 +113,7 @@ static bool update_holding(struct dfs_meta *meta)
     return has_ended && meta->ns->deferred > 0;
 }
 
-dfs_time_ns meta_backup_step(struct dfs_meta *meta)
+static dfs_time_ns backup_step(struct dfs_meta *meta)
 {
     const dfs_time_ns until =
         dfs_time_add(meta->backup->heard_at, META_BACKUP_TIMEOUTS * meta->config.request_timeout_ns);
@@ -471,3 +472,5 @@ struct meta_result meta_on_backup_end(struct dfs_meta *meta, struct meta_request
     }
     return meta_status(DFS_OK, NULL);
 }
+
+const struct meta_task meta_backup_task = {.init = backup_init, .close = backup_close, .step = backup_step};

@@ -17,17 +17,11 @@
 #define META_OLD_CLUSTER_BACKUP_MS (UINT64_C(2) * 24 * 3600 * 1000)
 #define META_OLD_BACKUP_MS (UINT64_C(7) * 24 * 3600 * 1000)
 
-void meta_backup_init(struct dfs_meta *meta);
-void meta_backup_close(struct dfs_meta *meta);
-
 /* A checkpoint has ended, whatever began it. */
 void meta_backup_on_checkpoint(struct dfs_meta *meta, enum dfs_status status);
 /* The shared journal after the checkpoint is a file now. */
 void meta_backup_on_export(struct dfs_meta *meta, enum dfs_status status, uint64_t bytes);
 void meta_backup_on_disk(struct dfs_meta *meta, const struct dfs_disk_done *done);
-
-/* Returns when it wants to be asked again (mono). */
-dfs_time_ns meta_backup_step(struct dfs_meta *meta);
 
 /* Whether a backup, also one from an earlier leader, may list this version as current. Its blocks must then stay for
  * trash_keep after it is edited, or the file would be unreadable after a restore. */

@@ -16,6 +16,7 @@
 #include "core/meta/persist/space.h"
 #include "core/meta/persist/trash.h"
 #include "core/meta/server/reply.h"
+#include "core/meta/server/task.h"
 #include "core/meta/sessions/session.h"
 #include "core/meta/tree/directory.h"
 #include "core/meta/tree/inode.h"
@@ -268,7 +269,7 @@ static dfs_time_ns expire_trash(struct dfs_meta *meta)
         struct meta_version *version = meta_version_at(meta->ns, meta_namespace_due(meta->ns)->version);
 
         if (awaits_reports(meta, version, due))
-            return DFS_NEVER; /* meta_sessions_step wakes the server */
+            return DFS_NEVER; /* the task of the sessions wakes the server */
         if (defer_for_backup(meta, version))
             continue;
         const bool is_open = meta_version_is_open(meta, version);
@@ -302,7 +303,7 @@ static dfs_time_ns expire_folders(struct dfs_meta *meta)
     return meta->now;
 }
 
-dfs_time_ns meta_expiry_step(struct dfs_meta *meta)
+static dfs_time_ns expiry_step(struct dfs_meta *meta)
 {
     dfs_time_ns next = DFS_NEVER;
 
@@ -313,3 +314,5 @@ dfs_time_ns meta_expiry_step(struct dfs_meta *meta)
     }
     return dfs_time_min(next, meta_mono(meta, meta_uploads_next(meta->uploads)));
 }
+
+const struct meta_task meta_expiry_task = {.step = expiry_step};

@@ -12,9 +12,6 @@
 #include "core/meta/state/namespace.h"
 #include "core/meta/state/uploads.h"
 
-/* Returns the next deadline (mono). */
-dfs_time_ns meta_expiry_step(struct dfs_meta *meta);
-
 /* Deletes a version in the trash for good: no request finds it any more, and its copies are removed when that is synced. Begins a
  * group of records; what the caller appends then belongs to it. */
 void meta_version_expire(struct dfs_meta *meta, struct meta_version *version);

@@ -5,6 +5,7 @@
 #include "core/meta/copies/verify.h"
 #include "core/meta/copies/readable.h"
 #include "core/meta/copies/stripe.h"
+#include "core/meta/server/task.h"
 
 #include <string.h>
 
@@ -26,14 +27,14 @@ struct meta_comparisons {
     dfs_time_ns review_at; /* fair */
 };
 
-void meta_comparisons_init(struct dfs_meta *meta)
+static void comparisons_init(struct dfs_meta *meta)
 {
     meta->comparisons = dfs_alloc_zero(sizeof *meta->comparisons);
     dfs_list_init(&meta->comparisons->all);
     dfs_map_init(&meta->comparisons->by_serial, offsetof(struct meta_comparison, serial), sizeof(uint32_t), 0);
 }
 
-void meta_comparisons_close(struct dfs_meta *meta)
+static void comparisons_close(struct dfs_meta *meta)
 {
     dfs_list_each(at, &meta->comparisons->all) dfs_free(dfs_container_of(at, struct meta_comparison, link));
     dfs_map_close(&meta->comparisons->by_serial);
@@ -329,11 +330,18 @@ static void review_disputes(struct dfs_meta *meta)
     }
 }
 
-bool meta_compare_step(struct dfs_meta *meta)
+static dfs_time_ns compare_deadline(const struct dfs_meta *meta)
+{
+    return dfs_list_empty(&meta->disputes->all) || meta->comparisons->reviews > 0 ? DFS_NEVER
+                                                                                  : meta->comparisons->review_at;
+}
+
+/* After a comparison has ended, another task may begin the next one at once. */
+static dfs_time_ns compare_step(struct dfs_meta *meta)
 {
     bool has_ended = false;
 
-    if (meta_compare_deadline(meta) <= meta->fair)
+    if (compare_deadline(meta) <= meta->fair)
         review_disputes(meta);
     dfs_list_each(at, &meta->comparisons->all)
     {
@@ -345,11 +353,8 @@ bool meta_compare_step(struct dfs_meta *meta)
         finish(meta, comparison);
         has_ended = true;
     }
-    return has_ended;
+    return meta_task_again_if(meta, has_ended);
 }
 
-dfs_time_ns meta_compare_deadline(const struct dfs_meta *meta)
-{
-    return dfs_list_empty(&meta->disputes->all) || meta->comparisons->reviews > 0 ? DFS_NEVER
-                                                                                  : meta->comparisons->review_at;
-}
+const struct meta_task meta_compare_task = {
+    .init = comparisons_init, .close = comparisons_close, .step = compare_step, .deadline = compare_deadline};

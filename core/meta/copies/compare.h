@@ -65,9 +65,6 @@ struct meta_replica_list {
     bool proves;                      /* it is a proof too, if enough shards can be read */
 };
 
-void meta_comparisons_init(struct dfs_meta *meta);
-void meta_comparisons_close(struct dfs_meta *meta);
-
 /* Adds the block's comparable replicas whose servers have all of these META_RIGHT_... */
 void meta_replica_list_add(const struct dfs_meta *meta, meta_block_no block, uint8_t rights,
                            struct meta_replica_list *list);
@@ -75,9 +72,5 @@ void meta_replica_list_add(const struct dfs_meta *meta, meta_block_no block, uin
 /* The caller limits the number of its comparisons. */
 void meta_compare(struct dfs_meta *meta, meta_block_no block, const struct meta_replica_list *list,
                   enum meta_compare_purpose purpose, meta_compared_fn *done, uint32_t note);
-
-/* Also keeps the disputes up to date. Returns whether a comparison has ended, so that another may begin. */
-bool meta_compare_step(struct dfs_meta *meta);
-dfs_time_ns meta_compare_deadline(const struct dfs_meta *meta); /* fair */
 
 #endif

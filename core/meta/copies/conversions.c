@@ -12,6 +12,7 @@
 #include "core/meta/copies/stripe.h"
 #include "core/meta/nodes/table.h"
 #include "core/base/minmax.h"
+#include "core/meta/server/task.h"
 
 /* A conversion is given up after so many request timeouts. A later pass continues with what it has made. */
 #define CONVERSION_TIMEOUTS 20
@@ -46,13 +47,13 @@ struct meta_conversions {
     bool lacks_server; /* while there is an obstacle */
 };
 
-void meta_conversions_init(struct dfs_meta *meta)
+static void conversions_init(struct dfs_meta *meta)
 {
     meta->conversions = dfs_alloc_zero(sizeof *meta->conversions);
     dfs_list_init(&meta->conversions->all);
 }
 
-void meta_conversions_close(struct dfs_meta *meta)
+static void conversions_close(struct dfs_meta *meta)
 {
     dfs_list_each(at, &meta->conversions->all) dfs_free(dfs_container_of(at, struct conversion, link));
     dfs_free(meta->conversions);
@@ -407,7 +408,7 @@ static void reconsider_obstacle(struct dfs_meta *meta)
     }
 }
 
-bool meta_conversions_step(struct dfs_meta *meta)
+static dfs_time_ns conversions_step(struct dfs_meta *meta)
 {
     struct meta_conversions *conversions = meta->conversions;
 
@@ -421,7 +422,7 @@ bool meta_conversions_step(struct dfs_meta *meta)
     }
     for (uint32_t left = meta->config.bounds.looks; meta->fair >= visit_at(meta); left--) {
         if (left == 0)
-            return true;
+            return meta->now;
         if (conversions->next == 0)
             pass_begin(meta);
         if (conversions->next > meta->map->blocks.used)
@@ -429,10 +430,10 @@ bool meta_conversions_step(struct dfs_meta *meta)
         else
             visit(meta, conversions->next++);
     }
-    return false;
+    return DFS_NEVER;
 }
 
-dfs_time_ns meta_conversions_deadline(const struct dfs_meta *meta)
+static dfs_time_ns conversions_deadline(const struct dfs_meta *meta)
 {
     const dfs_time_ns at = visit_at(meta);
 
@@ -451,3 +452,6 @@ bool meta_conversions_are_busy(const struct dfs_meta *meta)
     return meta->conversions->count + meta->conversions->checks > 0 ||
            (visit_at(meta) != DFS_NEVER && meta->conversions->obstacle == NULL);
 }
+
+const struct meta_task meta_conversions_task = {
+    .init = conversions_init, .close = conversions_close, .step = conversions_step, .deadline = conversions_deadline};

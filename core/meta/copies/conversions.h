@@ -13,13 +13,6 @@
 
 #include "core/meta/server/server.h"
 
-void meta_conversions_init(struct dfs_meta *meta);
-void meta_conversions_close(struct dfs_meta *meta);
-
-/* Returns whether there is more to do at once. */
-bool meta_conversions_step(struct dfs_meta *meta);
-dfs_time_ns meta_conversions_deadline(const struct dfs_meta *meta); /* fair */
-
 /* Why the waiting blocks are not being converted, with the remedy. NULL: they are, or none waits. */
 const char *meta_conversions_obstacle(const struct dfs_meta *meta);
 /* Whether a conversion is under way, or the next one waits only for the bandwidth. */

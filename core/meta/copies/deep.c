@@ -6,6 +6,7 @@
 #include "core/meta/copies/copymap.h"
 #include "core/meta/persist/sharing.h"
 #include "core/meta/server/parked.h"
+#include "core/meta/server/task.h"
 
 #include <string.h>
 
@@ -27,7 +28,7 @@ struct meta_deep_checks {
     uint32_t created;
 };
 
-void meta_deep_checks_init(struct dfs_meta *meta)
+static void deep_checks_init(struct dfs_meta *meta)
 {
     meta->deep_checks = dfs_alloc_zero(sizeof *meta->deep_checks);
 }
@@ -43,7 +44,7 @@ void meta_deep_check_free(struct dfs_meta *meta, struct meta_deep_check *check)
     dfs_free(check);
 }
 
-void meta_deep_checks_close(struct dfs_meta *meta)
+static void deep_checks_close(struct dfs_meta *meta)
 {
     for (uint32_t i = 0; i < CHECKS_MAX; i++)
         meta_deep_check_free(meta, meta->deep_checks->at[i]);
@@ -268,7 +269,7 @@ static bool check_step(struct dfs_meta *meta, struct meta_deep_check *check)
     return true;
 }
 
-bool meta_deep_checks_step(struct dfs_meta *meta)
+static dfs_time_ns deep_checks_step(struct dfs_meta *meta)
 {
     bool more = false;
 
@@ -282,5 +283,8 @@ bool meta_deep_checks_step(struct dfs_meta *meta)
         else if (check->is_started && !is_paused(meta, check) && !meta_deep_is_complete(check))
             more |= check_step(meta, check);
     }
-    return more;
+    return meta_task_again_if(meta, more);
 }
+
+const struct meta_task meta_deep_checks_task = {
+    .init = deep_checks_init, .close = deep_checks_close, .step = deep_checks_step};

@@ -32,9 +32,6 @@ struct meta_deep_check {
     struct dfs_list damage;
 };
 
-void meta_deep_checks_init(struct dfs_meta *meta);
-void meta_deep_checks_close(struct dfs_meta *meta);
-
 /* NULL: too many are running. */
 struct meta_deep_check *meta_deep_check_new(struct dfs_meta *meta, const struct dfs_id *id);
 /* Also keeps it alive. NULL: it is not known. */
@@ -50,8 +47,5 @@ bool meta_deep_is_complete(const struct meta_deep_check *check);
 /* NULL: none was found. */
 const struct meta_damage *meta_deep_damage(const struct dfs_meta *meta, const struct meta_deep_check *check,
                                            meta_block_no block);
-
-/* Returns whether there is more to do at once. */
-bool meta_deep_checks_step(struct dfs_meta *meta);
 
 #endif

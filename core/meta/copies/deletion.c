@@ -6,6 +6,7 @@
 #include "core/meta/journal/epochs.h"
 #include "core/meta/state/uploads.h"
 #include "core/meta/copies/stripe.h"
+#include "core/meta/server/task.h"
 
 /* Blocks that no file has -------------------------------------------------------------------------------- */
 
@@ -230,3 +231,11 @@ void meta_lost_recall(struct dfs_meta *meta)
         return;
     }
 }
+
+static dfs_time_ns lost_step(struct dfs_meta *meta)
+{
+    meta_lost_recall(meta);
+    return DFS_NEVER;
+}
+
+const struct meta_task meta_lost_task = {.step = lost_step};

@@ -5,7 +5,7 @@
  * replica. A disputed block is therefore neither trimmed nor moved, until only one content remains: the others were
  * rejected (rejected.h), turned out corrupt, or were on servers that an operator has forgotten.
  *
- * Digests are not journaled. A new leader compares the replicas again (recheck.h), at the latest before it deletes one.
+ * Digests are not journaled. A new leader compares the replicas again (recheck.c), at the latest before it deletes one.
  */
 #ifndef DFS_CORE_META_COPIES_DISPUTES_H
 #define DFS_CORE_META_COPIES_DISPUTES_H

@@ -2,6 +2,7 @@
 
 #include "core/base/mem.h"
 #include "core/meta/copies/verify.h"
+#include "core/meta/server/task.h"
 
 struct meta_doubt {
     struct dfs_list link;
@@ -11,14 +12,14 @@ struct meta_doubt {
     dfs_time_ns due;
 };
 
-void meta_doubts_init(struct dfs_meta *meta)
+static void doubts_init(struct dfs_meta *meta)
 {
     meta->doubts = dfs_alloc_zero(sizeof *meta->doubts);
     dfs_list_init(&meta->doubts->all);
     meta_rejected_init(&meta->doubts->rejected);
 }
 
-void meta_doubts_close(struct dfs_meta *meta)
+static void doubts_close(struct dfs_meta *meta)
 {
     struct dfs_list *link;
 
@@ -133,7 +134,7 @@ static void doubt_resolved(struct dfs_meta *meta, const struct meta_verify *veri
     meta_repair_evaluate(meta->repair, block, META_REPAIR_NEWS, meta->fair);
 }
 
-void meta_doubts_step(struct dfs_meta *meta)
+static dfs_time_ns doubts_step(struct dfs_meta *meta)
 {
     const dfs_duration_ns pause_ns = meta->config.heartbeat_interval_ns;
 
@@ -144,7 +145,7 @@ void meta_doubts_step(struct dfs_meta *meta)
         const meta_copy_no copy = doubted_copy(meta, &doubt->block, doubt->node);
 
         if (doubt->due > meta->fair)
-            return;
+            return DFS_NEVER;
         DFS_ASSERT(meta->doubts->count > 0);
         dfs_list_remove(&doubt->link);
         meta->doubts->count--;
@@ -156,9 +157,10 @@ void meta_doubts_step(struct dfs_meta *meta)
                              META_VERIFY_CHECKSUM, doubt_resolved, asked.tries))
             doubt_add(meta, &asked.block, asked.node, asked.tries, pause_ns); /* busy or away: not counted as a try */
     }
+    return DFS_NEVER;
 }
 
-dfs_time_ns meta_doubts_deadline(const struct dfs_meta *meta)
+static dfs_time_ns doubts_deadline(const struct dfs_meta *meta)
 {
     const struct dfs_list *first = meta->doubts->all.next;
     const dfs_time_ns due =
@@ -166,3 +168,6 @@ dfs_time_ns meta_doubts_deadline(const struct dfs_meta *meta)
 
     return dfs_time_min(due, meta_rejected_deadline(meta));
 }
+
+const struct meta_task meta_doubts_task = {
+    .init = doubts_init, .close = doubts_close, .step = doubts_step, .deadline = doubts_deadline};

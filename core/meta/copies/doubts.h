@@ -18,17 +18,11 @@ struct meta_doubts {
     struct meta_rejected rejected; /* complaints that no data server can check */
 };
 
-void meta_doubts_init(struct dfs_meta *meta);
-void meta_doubts_close(struct dfs_meta *meta);
-
 /* Has the copy of the block on this data server read there. The caller has flagged it DOUBTED. Repeated complaints are one; beyond the limit they are dropped,
  * and the flag with them. */
 void meta_copy_doubted(struct dfs_meta *meta, meta_block_no number, uint16_t index);
 
 /* If this is a corrupt replica of a lost block, has it verified again. It counts as good if it passes. */
 void meta_copy_recheck(struct dfs_meta *meta, meta_copy_no number);
-
-void meta_doubts_step(struct dfs_meta *meta);
-dfs_time_ns meta_doubts_deadline(const struct dfs_meta *meta); /* fair */
 
 #endif

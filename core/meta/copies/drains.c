@@ -4,6 +4,7 @@
 #include "core/meta/copies/compare.h"
 #include "core/meta/copies/repair.h"
 #include "core/meta/copies/scan.h"
+#include "core/meta/server/task.h"
 
 /* Comparisons at a time for each drained server. */
 #define WINDOW 4
@@ -28,7 +29,7 @@ struct meta_drains {
     dfs_time_ns search_at; /* fair. It needs no deadline, because drained servers send heartbeats */
 };
 
-void meta_drains_init(struct dfs_meta *meta)
+static void drains_init(struct dfs_meta *meta)
 {
     meta->drains = dfs_alloc_zero(sizeof *meta->drains);
     dfs_list_init(&meta->drains->all);
@@ -41,7 +42,7 @@ static void drain_free(struct drain *drain)
     dfs_free(drain);
 }
 
-void meta_drains_close(struct dfs_meta *meta)
+static void drains_close(struct dfs_meta *meta)
 {
     dfs_list_each(at, &meta->drains->all) drain_free(dfs_container_of(at, struct drain, link));
     dfs_free(meta->drains);
@@ -218,20 +219,23 @@ static void search(struct dfs_meta *meta)
     }
 }
 
-bool meta_drains_step(struct dfs_meta *meta)
+static dfs_time_ns drains_step(struct dfs_meta *meta)
 {
     bool more = false;
 
     if (meta->nodes->warm && meta->fair >= meta->drains->search_at)
         search(meta);
     dfs_list_each(at, &meta->drains->all) more |= drain_step(meta, dfs_container_of(at, struct drain, link));
-    return more;
+    return meta_task_again_if(meta, more);
 }
 
-dfs_time_ns meta_drains_deadline(const struct dfs_meta *meta)
+static dfs_time_ns drains_deadline(const struct dfs_meta *meta)
 {
     dfs_time_ns next = DFS_NEVER;
 
     dfs_list_each(at, &meta->drains->all) next = dfs_time_min(next, dfs_container_of(at, struct drain, link)->pass_at);
     return next;
 }
+
+const struct meta_task meta_drains_task = {
+    .init = drains_init, .close = drains_close, .step = drains_step, .deadline = drains_deadline};

@@ -13,14 +13,7 @@
 #include "core/meta/server/server.h"
 #include "core/meta/state/blockmap.h"
 
-void meta_drains_init(struct dfs_meta *meta);
-void meta_drains_close(struct dfs_meta *meta);
-
 /* Never META_DRAINED_UNIQUE, which counts as compared. */
 enum meta_drained meta_drained_state(const struct dfs_meta *meta, const struct meta_copy *copy);
-
-/* Returns whether there is more to do at once. */
-bool meta_drains_step(struct dfs_meta *meta);
-dfs_time_ns meta_drains_deadline(const struct dfs_meta *meta); /* fair */
 
 #endif

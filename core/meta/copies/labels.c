@@ -14,6 +14,7 @@
 #include "core/meta/copies/scan.h"
 #include "core/base/minmax.h"
 #include "core/meta/persist/folders.h"
+#include "core/meta/server/task.h"
 
 /* Surveys are a quarter of erasure_after apart, within these limits, and take at most a hundredth of the time. */
 #define PAUSE_MIN_NS (5 * DFS_SECONDS)
@@ -65,12 +66,12 @@ static void survey_free(struct survey *survey)
     *survey = (struct survey){.notes = NULL};
 }
 
-void meta_labels_init(struct dfs_meta *meta)
+static void labels_init(struct dfs_meta *meta)
 {
     meta->labels = dfs_alloc_zero(sizeof *meta->labels);
 }
 
-void meta_labels_close(struct dfs_meta *meta)
+static void labels_close(struct dfs_meta *meta)
 {
     survey_free(&meta->labels->done);
     survey_free(&meta->labels->next);
@@ -405,7 +406,7 @@ static dfs_time_ns survey_due(const struct dfs_meta *meta)
     return labels->ended_at + dfs_time_max(pause_ns, PAUSE_TIMES * (labels->ended_at - labels->began_at));
 }
 
-dfs_time_ns meta_labels_step(struct dfs_meta *meta)
+static dfs_time_ns labels_step(struct dfs_meta *meta)
 {
     struct meta_labels *labels = meta->labels;
 
@@ -420,3 +421,5 @@ dfs_time_ns meta_labels_step(struct dfs_meta *meta)
     survey_continue(meta);
     return meta->now;
 }
+
+const struct meta_task meta_labels_task = {.init = labels_init, .close = labels_close, .step = labels_step};

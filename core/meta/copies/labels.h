@@ -32,9 +32,6 @@ struct meta_label_sums {
     uint64_t bytes[META_FATES];
 };
 
-void meta_labels_init(struct dfs_meta *meta);
-void meta_labels_close(struct dfs_meta *meta);
-
 /* The place of a directory's label in the record's list, counted from 1; 0: it has none. */
 uint32_t meta_label_of(const struct dfs_meta *meta, uint64_t folder);
 /* Whether the nearest label above a path is `fast`. */
@@ -54,7 +51,5 @@ void meta_labels_converted(struct dfs_meta *meta, meta_block_no block, enum meta
 
 /* Somebody wants current figures. Returns whether they have them; otherwise a survey runs. */
 bool meta_labels_refresh(struct dfs_meta *meta);
-/* Returns the next deadline (mono). */
-dfs_time_ns meta_labels_step(struct dfs_meta *meta);
 
 #endif

@@ -3,6 +3,7 @@
 #include "core/base/map.h"
 #include "core/base/mem.h"
 #include "core/meta/copies/removals.h"
+#include "core/meta/server/task.h"
 
 /* About 80 bytes each. Beyond this, the oldest are forgotten. */
 #define BLOCKS_MAX 262144
@@ -17,7 +18,7 @@ struct meta_missed {
     struct dfs_list all; /* oldest first */
 };
 
-void meta_missed_init(struct dfs_meta *meta)
+static void missed_init(struct dfs_meta *meta)
 {
     meta->missed = dfs_alloc_zero(sizeof *meta->missed);
     dfs_map_init(&meta->missed->by_id, offsetof(struct missed_block, id), sizeof(struct dfs_block_id), 0);
@@ -33,7 +34,7 @@ static void keep_newest(struct meta_missed *missed, size_t count)
     }
 }
 
-void meta_missed_close(struct dfs_meta *meta)
+static void missed_close(struct dfs_meta *meta)
 {
     keep_newest(meta->missed, 0);
     dfs_map_close(&meta->missed->by_id);
@@ -64,15 +65,18 @@ void meta_missed_note(struct dfs_meta *meta, const struct dfs_block_id *id)
     dfs_map_insert(&meta->missed->by_id, block);
 }
 
-void meta_missed_step(struct dfs_meta *meta)
+static dfs_time_ns missed_step(struct dfs_meta *meta)
 {
     if (meta->removals->count > 0 || !meta_nodes_are_all_here(meta))
-        return;
+        return DFS_NEVER;
     for (uint32_t i = 0; i < meta->nodes->count; i++) {
         const struct meta_node *node = meta->nodes->by_index[i];
 
         if (node->member.present && (node->removals->forgot || node->control.rejoin_asked))
-            return;
+            return DFS_NEVER;
     }
     keep_newest(meta->missed, 0);
+    return DFS_NEVER;
 }
+
+const struct meta_task meta_missed_task = {.init = missed_init, .close = missed_close, .step = missed_step};

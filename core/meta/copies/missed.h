@@ -9,15 +9,9 @@
 
 #include "core/meta/nodes/table.h"
 
-void meta_missed_init(struct dfs_meta *meta);
-void meta_missed_close(struct dfs_meta *meta);
-
 /* The block leaves the map, and the EXPIRE record of its last version is synced. */
 void meta_missed_note(struct dfs_meta *meta, const struct dfs_block_id *id);
 /* Of a block, or of one of its shards. */
 bool meta_missed_has(const struct dfs_meta *meta, const struct dfs_block_id *id);
-
-/* Forgets all blocks once every data server has deleted them. Call this now and then. */
-void meta_missed_step(struct dfs_meta *meta);
 
 #endif

@@ -10,6 +10,7 @@
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/copies/stripe.h"
+#include "core/meta/server/task.h"
 
 #include <string.h>
 
@@ -26,14 +27,14 @@
 /* The same for each block, after a pass that has left some out. */
 #define PARTIAL_BLOCK_NS (DFS_MILLISECONDS / 100)
 
-void meta_rebalance_init(struct dfs_meta *meta)
+static void rebalance_init(struct dfs_meta *meta)
 {
     meta->rebalance = dfs_alloc_zero(sizeof *meta->rebalance);
     meta->rebalance->shares = dfs_alloc_zero_array(DFS_NODES_MAX, sizeof *meta->rebalance->shares);
     meta->rebalance->next = 1;
 }
 
-void meta_rebalance_close(struct dfs_meta *meta)
+static void rebalance_close(struct dfs_meta *meta)
 {
     dfs_free(meta->rebalance->shares);
     dfs_free(meta->rebalance);
@@ -482,7 +483,7 @@ static dfs_time_ns look_at(const struct dfs_meta *meta)
     return dfs_time_max(rebalance->free_at, rebalance->spread_at);
 }
 
-bool meta_rebalance_step(struct dfs_meta *meta)
+static dfs_time_ns rebalance_step(struct dfs_meta *meta)
 {
     struct meta_rebalance *rebalance = meta->rebalance;
     const uint64_t rate = meta->config.rebalance_bandwidth_bytes_per_s;
@@ -498,21 +499,21 @@ bool meta_rebalance_step(struct dfs_meta *meta)
         rebalance->spread_at = 0;
     }
     if (meta->repair->moves.count == 0 && meta->fair < look_at(meta))
-        return false;
+        return DFS_NEVER;
     (void)meta_rebalance_look(meta);
     moves_end(meta);
     if (rebalance->pass == META_PASS_IDLE && meta->fair >= look_at(meta) && is_partial(meta))
         rebalance->pass = META_PASS_PARTIAL;
     for (uint32_t left = meta->config.bounds.looks; meta->fair >= look_at(meta); left--) {
         if (left == 0)
-            return true;
+            return meta->now;
         if (rebalance->next == 1) {
             rebalance->openings = meta->repair->openings;
             rebalance->spread_at = 0;
         }
         if (rebalance->next > meta->map->blocks.used) {
             pass_end(meta);
-            return false;
+            return DFS_NEVER;
         }
         const meta_block_no number = rebalance->next++;
 
@@ -523,12 +524,15 @@ bool meta_rebalance_step(struct dfs_meta *meta)
         rebalance->free_at = dfs_time_max(rebalance->free_at, meta->fair) +
                              (uint64_t)meta_blockmap_block(meta->map, number)->length_bytes * DFS_SECONDS / rate;
     }
-    return false;
+    return DFS_NEVER;
 }
 
-dfs_time_ns meta_rebalance_deadline(const struct dfs_meta *meta)
+static dfs_time_ns rebalance_deadline(const struct dfs_meta *meta)
 {
     const dfs_time_ns at = look_at(meta);
 
     return meta->repair->moves.count > 0 ? dfs_time_min(at, meta->fair + meta->config.heartbeat_interval_ns) : at;
 }
+
+const struct meta_task meta_rebalance_task = {
+    .init = rebalance_init, .close = rebalance_close, .step = rebalance_step, .deadline = rebalance_deadline};

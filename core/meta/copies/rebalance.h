@@ -54,19 +54,11 @@ struct meta_rebalance {
     uint64_t moved_bytes;
 };
 
-void meta_rebalance_init(struct dfs_meta *meta);
-void meta_rebalance_close(struct dfs_meta *meta);
-
 /* An operator begins or ends it: journaled by the caller (META_RECORD_REBALANCE). What has begun is finished. */
 void meta_rebalance_begin(struct dfs_meta *meta);
 bool meta_rebalance_runs(const struct dfs_meta *meta);
 
 /* Computes the shares. Returns how many bytes are still to be moved: those beyond the shares, and of moves under way. */
 uint64_t meta_rebalance_look(const struct dfs_meta *meta);
-
-/* Returns whether there is more to do at once. */
-bool meta_rebalance_step(struct dfs_meta *meta);
-/* In fair time. */
-dfs_time_ns meta_rebalance_deadline(const struct dfs_meta *meta);
 
 #endif

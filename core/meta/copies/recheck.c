@@ -1,10 +1,16 @@
-#include "core/meta/copies/recheck.h"
-
+/*
+ * recheck.c - carries disputes over a restart or failover, so that the status keeps failing. It needs format 7.
+ *
+ * The journal lists up to META_DISPUTED_MAX disputed blocks. A listed block that has no dispute is compared, and leaves
+ * the list if its replicas agree while no server is down.
+ */
 #include "core/env/marks.h"
 #include "core/meta/copies/compare.h"
+#include "core/meta/copies/disputes.h"
 #include "core/meta/copies/copymap.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/apply.h"
+#include "core/meta/server/task.h"
 
 /* A server may stay down for days, and each comparison reads a whole block. */
 #define INCONCLUSIVE_NS (30 * DFS_SECONDS)
@@ -76,30 +82,33 @@ static void on_compared(struct dfs_meta *meta, const struct meta_comparison *com
         meta->disputes->recheck_at = meta->fair + INCONCLUSIVE_NS;
 }
 
-void meta_recheck_step(struct dfs_meta *meta)
-{
-    struct meta_disputes *disputes = meta->disputes;
-    struct meta_replica_list list = {.count = 0};
-
-    if (meta->fair < meta_recheck_deadline(meta))
-        return;
-    disputes->recheck_at = meta->fair + DFS_SECONDS;
-    update_list(meta, 0);
-    if (meta->records->disputed_count == 0)
-        return;
-    const meta_block_no block = listed_at(meta, disputes->recheck_next++ % meta->records->disputed_count);
-
-    meta_replica_list_add(meta, block, 0, &list);
-    if (meta_dispute_of(meta, block) != NULL || list.count == 0)
-        return;
-    disputes->recheck_at = DFS_NEVER;
-    DFS_MARK(&meta->env, LEADER_DISPUTE_RECHECKED);
-    meta_compare(meta, block, &list, META_COMPARE_DISPUTE, on_compared, has_all_reports(meta));
-}
-
-dfs_time_ns meta_recheck_deadline(const struct dfs_meta *meta)
+static dfs_time_ns recheck_deadline(const struct dfs_meta *meta)
 {
     const bool has_work = meta->records->disputed_count > 0 || !dfs_list_empty(&meta->disputes->all);
 
     return has_work && meta->nodes->warm ? meta->disputes->recheck_at : DFS_NEVER;
 }
+
+static dfs_time_ns recheck_step(struct dfs_meta *meta)
+{
+    struct meta_disputes *disputes = meta->disputes;
+    struct meta_replica_list list = {.count = 0};
+
+    if (meta->fair < recheck_deadline(meta))
+        return DFS_NEVER;
+    disputes->recheck_at = meta->fair + DFS_SECONDS;
+    update_list(meta, 0);
+    if (meta->records->disputed_count == 0)
+        return DFS_NEVER;
+    const meta_block_no block = listed_at(meta, disputes->recheck_next++ % meta->records->disputed_count);
+
+    meta_replica_list_add(meta, block, 0, &list);
+    if (meta_dispute_of(meta, block) != NULL || list.count == 0)
+        return DFS_NEVER;
+    disputes->recheck_at = DFS_NEVER;
+    DFS_MARK(&meta->env, LEADER_DISPUTE_RECHECKED);
+    meta_compare(meta, block, &list, META_COMPARE_DISPUTE, on_compared, has_all_reports(meta));
+    return DFS_NEVER;
+}
+
+const struct meta_task meta_recheck_task = {.step = recheck_step, .deadline = recheck_deadline};

@@ -5,20 +5,21 @@
 #include "core/meta/copies/copymap.h"
 #include "core/meta/copies/safety.h"
 #include "core/meta/server/reply.h"
+#include "core/meta/server/task.h"
 
 /* Between an inventory that named more strays than were kept and the next one. */
 #define RECALL_INTERVALS 5
 
 /* Init and close ----------------------------------------------------------------------------------------- */
 
-void meta_removals_init(struct dfs_meta *meta)
+static void removals_init(struct dfs_meta *meta)
 {
     meta->removals = dfs_alloc_zero(sizeof *meta->removals);
     dfs_list_init(&meta->removals->nodes);
     dfs_heap_init(&meta->removals->timers);
 }
 
-void meta_removals_close(struct dfs_meta *meta)
+static void removals_close(struct dfs_meta *meta)
 {
     DFS_ASSERT(dfs_list_empty(&meta->removals->nodes));
     dfs_heap_close(&meta->removals->timers);
@@ -300,7 +301,7 @@ static bool takes_orders(const struct dfs_meta *meta, const struct meta_node *no
     return (meta_room_rights(&meta->nodes->rooms, node->index) & META_RIGHT_SOURCE) != 0;
 }
 
-void meta_removals_step(struct dfs_meta *meta)
+static dfs_time_ns removals_step(struct dfs_meta *meta)
 {
     struct dfs_heap_item *item;
 
@@ -318,7 +319,7 @@ void meta_removals_step(struct dfs_meta *meta)
             recall(meta, node);
     }
     if (meta_deletions_are_held(meta))
-        return;
+        return DFS_NEVER;
     dfs_list_each(at, &meta->removals->nodes)
     {
         struct meta_node *node = dfs_container_of(at, struct meta_node_removals, link)->node;
@@ -331,9 +332,10 @@ void meta_removals_step(struct dfs_meta *meta)
         if (node->removals->forgot && node->removals->count == 0)
             meta_removals_recall_later(meta, node);
     }
+    return DFS_NEVER;
 }
 
-dfs_time_ns meta_removals_deadline(const struct dfs_meta *meta)
+static dfs_time_ns removals_deadline(const struct dfs_meta *meta)
 {
     if (!meta_deletions_are_held(meta)) {
         dfs_list_each(at, &meta->removals->nodes)
@@ -345,3 +347,6 @@ dfs_time_ns meta_removals_deadline(const struct dfs_meta *meta)
     }
     return dfs_heap_next(&meta->removals->timers);
 }
+
+const struct meta_task meta_removals_task = {
+    .init = removals_init, .close = removals_close, .step = removals_step, .deadline = removals_deadline};

@@ -29,8 +29,6 @@ struct meta_removals {
     uint64_t count;         /* of all data servers */
 };
 
-void meta_removals_init(struct dfs_meta *meta);
-void meta_removals_close(struct dfs_meta *meta);
 void meta_node_removals_init(struct meta_node *node);
 void meta_node_removals_close(struct dfs_meta *meta, struct meta_node *node);
 
@@ -51,8 +49,5 @@ bool meta_removal_is_sent(struct meta_node *node, const struct dfs_block_id *blo
 /* The connection is new: orders that were sent over the old one may not have arrived. */
 void meta_removals_resend(struct dfs_meta *meta, struct meta_node *node);
 void meta_removals_done(struct dfs_meta *meta, struct meta_node *node, const struct dfs_m_remove_done *done);
-
-void meta_removals_step(struct dfs_meta *meta);
-dfs_time_ns meta_removals_deadline(const struct dfs_meta *meta); /* fair */
 
 #endif

@@ -7,6 +7,7 @@
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/sharing.h"
 #include "core/meta/persist/space.h"
+#include "core/meta/server/task.h"
 
 /* Between an operator's request and its survey, so that one survey serves many pages. */
 #define SURVEY_SOON_NS DFS_SECONDS
@@ -151,13 +152,13 @@ static void survey_continue(struct dfs_meta *meta)
     }
 }
 
-void meta_replication_start(struct dfs_meta *meta)
+static void replication_start(struct dfs_meta *meta)
 {
     meta->replication->is_asked = meta->replication->has_choices;
     meta->replication->due = meta->replication->has_choices ? meta->now + SURVEY_SOON_NS : DFS_NEVER;
 }
 
-dfs_time_ns meta_replication_step(struct dfs_meta *meta)
+static dfs_time_ns replication_step(struct dfs_meta *meta)
 {
     struct meta_replication *replication = meta->replication;
 
@@ -174,3 +175,5 @@ dfs_time_ns meta_replication_step(struct dfs_meta *meta)
     survey_continue(meta);
     return replication->notes != NULL ? meta->now : dfs_time_max(replication->due, meta->now);
 }
+
+const struct meta_task meta_replication_task = {.start = replication_start, .step = replication_step};

@@ -14,10 +14,6 @@
  * the present group of records. false: nothing had to change. */
 bool meta_replication_choose(struct dfs_meta *meta, struct meta_version *version, uint8_t choice);
 
-/* When the server becomes the leader, and then in each step. Returns the next deadline (mono). */
-void meta_replication_start(struct dfs_meta *meta);
-dfs_time_ns meta_replication_step(struct dfs_meta *meta);
-
 /* A survey has yet to act on an operator's last choice. */
 static inline bool meta_replication_is_pending(const struct dfs_meta *meta)
 {

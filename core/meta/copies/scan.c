@@ -3,17 +3,18 @@
 #include "core/base/mem.h"
 #include "core/meta/copies/doubts.h"
 #include "core/meta/copies/orphans.h"
+#include "core/meta/server/task.h"
 
 /* Init and close ----------------------------------------------------------------------------------------- */
 
-void meta_scans_init(struct dfs_meta *meta)
+static void scans_init(struct dfs_meta *meta)
 {
     meta->scans = dfs_alloc_zero(sizeof *meta->scans);
     dfs_list_init(&meta->scans->nodes);
     dfs_list_init(&meta->scans->recounts);
 }
 
-void meta_scans_close(struct dfs_meta *meta)
+static void scans_close(struct dfs_meta *meta)
 {
     DFS_ASSERT(dfs_list_empty(&meta->scans->nodes));
     dfs_free(meta->scans);
@@ -208,12 +209,12 @@ void meta_recount_begin(struct dfs_meta *meta, struct meta_node *node)
     meta->nodes_stirred = true;
 }
 
-bool meta_recount_step(struct dfs_meta *meta)
+static dfs_time_ns recount_step(struct dfs_meta *meta)
 {
     struct dfs_list *first = dfs_list_first(&meta->scans->recounts);
 
     if (first == NULL)
-        return false;
+        return DFS_NEVER;
     struct meta_node_scan *scan = dfs_container_of(first, struct meta_node_scan, recount_link);
 
     for (uint32_t left = meta->config.bounds.walk_slice; left > 0 && scan->recount.at != 0; left--) {
@@ -222,7 +223,7 @@ bool meta_recount_step(struct dfs_meta *meta)
     }
     if (scan->recount.at == 0)
         recount_end(scan);
-    return !dfs_list_empty(&meta->scans->recounts);
+    return meta_task_again_if(meta, !dfs_list_empty(&meta->scans->recounts));
 }
 
 bool meta_scans_are_running(const struct dfs_meta *meta)
@@ -238,21 +239,25 @@ void meta_scan_blocks_begin(struct dfs_meta *meta)
 }
 
 /* What no data server has reported by now is missing. */
-bool meta_scan_blocks_step(struct dfs_meta *meta)
+static dfs_time_ns scan_blocks_step(struct dfs_meta *meta)
 {
     struct meta_scans *scans = meta->scans;
 
     if (scans->block == 0)
-        return false;
+        return DFS_NEVER;
     for (uint32_t left = meta->config.bounds.walk_slice; left > 0; left--) {
         if (scans->block > meta->map->blocks.used) {
             scans->block = 0;
-            return false;
+            return DFS_NEVER;
         }
         const meta_block_no block = scans->block++;
 
         if (meta_blockmap_block(meta->map, block)->file != NULL)
             meta_repair_evaluate(meta->repair, block, META_REPAIR_ABSENT, meta->fair);
     }
-    return true;
+    return meta->now;
 }
+
+const struct meta_task meta_scan_blocks_task = {.init = scans_init, .close = scans_close, .step = scan_blocks_step};
+
+const struct meta_task meta_recount_task = {.step = recount_step};

@@ -34,8 +34,6 @@ struct meta_scans {
     meta_block_no block;      /* blocks from here on are yet to be evaluated after the start; 0: done */
 };
 
-void meta_scans_init(struct dfs_meta *meta);
-void meta_scans_close(struct dfs_meta *meta);
 void meta_node_scan_init(struct meta_node *node);
 void meta_node_scan_close(struct meta_node *node);
 
@@ -55,12 +53,10 @@ struct meta_node *meta_scan_turn(struct dfs_meta *meta);
 
 /* Begins to evaluate every block, and goes on with it: true while there is more. */
 void meta_scan_blocks_begin(struct dfs_meta *meta);
-bool meta_scan_blocks_step(struct dfs_meta *meta);
 
 /* The server can be read again, or no longer. Its blocks are counted anew, beside any other scan, and without an effect
  * on repair. The step returns true while there is more. */
 void meta_recount_begin(struct dfs_meta *meta, struct meta_node *node);
-bool meta_recount_step(struct dfs_meta *meta);
 
 /* The census may be out of date. */
 bool meta_scans_are_running(const struct dfs_meta *meta);

@@ -7,6 +7,7 @@
 #include "core/meta/copies/safety.h"
 #include "core/meta/server/reply.h"
 #include "core/meta/copies/readable.h"
+#include "core/meta/server/task.h"
 
 static bool is_conversion(const struct dfs_meta *meta, const struct meta_copying *copying)
 {
@@ -106,7 +107,7 @@ void meta_transfers_configure(struct dfs_meta *meta)
     meta_repair_configure(meta->repair, &policy, meta->fair);
 }
 
-void meta_transfers_init(struct dfs_meta *meta)
+static void transfers_init(struct dfs_meta *meta)
 {
     const struct meta_repair_policy policy = policy_of(meta);
 
@@ -118,7 +119,7 @@ void meta_transfers_init(struct dfs_meta *meta)
     meta->repair->ctx = meta;
 }
 
-void meta_transfers_close(struct dfs_meta *meta)
+static void transfers_close(struct dfs_meta *meta)
 {
     meta_repair_close(meta->repair);
     dfs_free(meta->repair);
@@ -188,14 +189,14 @@ static void clear_bad(struct dfs_meta *meta, const struct meta_repair_action *ac
     meta_repair_evaluate(meta->repair, action->block, META_REPAIR_NEWS, meta->fair);
 }
 
-bool meta_transfers_step(struct dfs_meta *meta)
+static dfs_time_ns transfers_step(struct dfs_meta *meta)
 {
     struct meta_repair *repair = meta->repair;
     struct meta_repair_action action;
     uint32_t looks = meta->config.bounds.looks;
 
     if (!repair->settled)
-        return false;
+        return DFS_NEVER;
     meta_repair_tick(repair, meta->fair);
     while (meta_repair_next(repair, meta->fair, &looks, &action)) {
         if (action.verb == META_REPAIR_COPY)
@@ -203,22 +204,31 @@ bool meta_transfers_step(struct dfs_meta *meta)
         else
             clear_bad(meta, &action);
     }
-    return looks == 0;
+    return meta_task_again_if(meta, looks == 0);
 }
 
 /* Throughput --------------------------------------------------------------------------------------------- */
 
-void meta_transfers_measure(struct dfs_meta *meta)
+static void throughput_start(struct dfs_meta *meta)
+{
+    meta->transfers->rate_at = meta->fair;
+}
+
+/* An idle server is not woken for this; see meta_transfers_measure_at. */
+static dfs_time_ns throughput_step(struct dfs_meta *meta)
 {
     struct meta_transfers *transfers = meta->transfers;
     const dfs_duration_ns passed = meta->fair - transfers->rate_at;
 
     if (meta->fair < meta_transfers_measure_at(meta))
-        return;
+        return DFS_NEVER;
     transfers->rate_per_s = transfers->rate_bytes * 1000 / (passed / DFS_MILLISECONDS + 1);
     transfers->rate_bytes = 0;
     transfers->rate_at = meta->fair;
+    return DFS_NEVER;
 }
+
+const struct meta_task meta_throughput_task = {.start = throughput_start, .step = throughput_step};
 
 /* For people --------------------------------------------------------------------------------------------- */
 
@@ -259,3 +269,11 @@ void meta_block_explain(const struct dfs_meta *meta, meta_block_no whole, struct
     if (queue >= META_QUEUE_READY_1 && queue <= META_QUEUE_READY_8 && rate > 0)
         ret_explain->eta_ms = ret_explain->position * block->length_bytes / rate * 1000;
 }
+
+static dfs_time_ns transfers_deadline(const struct dfs_meta *meta)
+{
+    return meta_repair_deadline(meta->repair);
+}
+
+const struct meta_task meta_transfers_task = {
+    .init = transfers_init, .close = transfers_close, .step = transfers_step, .deadline = transfers_deadline};

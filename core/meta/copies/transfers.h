@@ -22,20 +22,13 @@ struct meta_transfers {
     uint64_t unfinished_total;
 };
 
-/* Repair (meta->repair) begins and ends with this module; the table of data servers and the block map outlive it. */
-void meta_transfers_init(struct dfs_meta *meta);
-void meta_transfers_close(struct dfs_meta *meta);
 /* The settings have changed. Transfers and waits that have begun keep their deadlines. */
 void meta_transfers_configure(struct dfs_meta *meta);
-
-/* Sends the orders that are due. Returns true when there is more to do at once. */
-bool meta_transfers_step(struct dfs_meta *meta);
 
 /* Whether a recent transfer of this block was cancelled or failed. Its target may store the replica all the same. */
 bool meta_transfers_is_unfinished(const struct dfs_meta *meta, const struct dfs_block_id *block);
 
-/* Ends a window of the throughput, when its time has come (fair). */
-void meta_transfers_measure(struct dfs_meta *meta);
+/* When the present window of the throughput ends (fair). */
 static inline dfs_time_ns meta_transfers_measure_at(const struct dfs_meta *meta)
 {
     return dfs_time_add(meta->transfers->rate_at, META_RATE_INTERVALS * meta->config.heartbeat_interval_ns);

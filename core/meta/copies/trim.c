@@ -10,6 +10,7 @@
 #include "core/meta/copies/safety.h"
 #include "core/meta/copies/verify.h"
 #include "core/meta/copies/stripe.h"
+#include "core/meta/server/task.h"
 
 struct meta_trim {
     bool running;
@@ -17,13 +18,13 @@ struct meta_trim {
     struct meta_kept keep;
 };
 
-void meta_trims_init(struct dfs_meta *meta)
+static void trims_init(struct dfs_meta *meta)
 {
     meta->trims = dfs_alloc_zero(sizeof *meta->trims);
     meta->trims->at = dfs_alloc_zero_array(DFS_META_MOST_trims, sizeof *meta->trims->at);
 }
 
-void meta_trims_close(struct dfs_meta *meta)
+static void trims_close(struct dfs_meta *meta)
 {
     dfs_free(meta->trims->at);
     dfs_free(meta->trims);
@@ -233,7 +234,7 @@ static bool can_begin(const struct dfs_meta *meta)
            !meta->verifies->is_full && !meta_replication_holds_trims(meta);
 }
 
-void meta_trim_step(struct dfs_meta *meta)
+static dfs_time_ns trim_step(struct dfs_meta *meta)
 {
     for (uint32_t left = meta->config.bounds.looks; left > 0 && can_begin(meta); left--) {
         const meta_block_no block = meta_repair_trim_next(meta->repair, meta->fair);
@@ -241,13 +242,17 @@ void meta_trim_step(struct dfs_meta *meta)
         struct meta_trim *trim = trim_free(meta, &slot);
 
         if (block == 0)
-            return;
+            return DFS_NEVER;
         DFS_ASSERT(trim != NULL);
         trim_begin(meta, trim, slot, block);
     }
+    return DFS_NEVER;
 }
 
-dfs_time_ns meta_trim_deadline(const struct dfs_meta *meta)
+static dfs_time_ns trim_deadline(const struct dfs_meta *meta)
 {
     return can_begin(meta) ? meta_repair_trim_deadline(meta->repair) : DFS_NEVER;
 }
+
+const struct meta_task meta_trim_task = {
+    .init = trims_init, .close = trims_close, .step = trim_step, .deadline = trim_deadline};

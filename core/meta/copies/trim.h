@@ -17,11 +17,4 @@ struct meta_trims {
     uint32_t running;
 };
 
-void meta_trims_init(struct dfs_meta *meta);
-void meta_trims_close(struct dfs_meta *meta);
-
-/* Begins to trim the blocks whose time has come. Verifications carry each one on. */
-void meta_trim_step(struct dfs_meta *meta);
-dfs_time_ns meta_trim_deadline(const struct dfs_meta *meta); /* fair */
-
 #endif

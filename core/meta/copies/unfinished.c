@@ -5,6 +5,7 @@
 #include "core/meta/copies/deletion.h"
 #include "core/meta/copies/removals.h"
 #include "core/meta/journal/epochs.h"
+#include "core/meta/server/task.h"
 #include "core/meta/state/namespace.h"
 #include "core/meta/state/outcomes.h"
 
@@ -23,7 +24,7 @@ struct noted {
     struct noted_copy copies[];
 };
 
-void meta_unfinished_init(struct dfs_meta *meta)
+static void unfinished_init(struct dfs_meta *meta)
 {
     meta->unfinished = dfs_alloc_zero(sizeof *meta->unfinished);
     dfs_map_init(&meta->unfinished->by_id, offsetof(struct noted, id), sizeof(struct dfs_block_id), 0);
@@ -45,7 +46,7 @@ static void forget_all(struct dfs_meta *meta)
         noted_free(meta, dfs_container_of(at, struct noted, link));
 }
 
-void meta_unfinished_close(struct dfs_meta *meta)
+static void unfinished_close(struct dfs_meta *meta)
 {
     forget_all(meta);
     dfs_map_close(&meta->unfinished->by_id);
@@ -251,8 +252,12 @@ void meta_unfinished_abandoned(struct dfs_meta *meta, const struct meta_upload *
     }
 }
 
-void meta_unfinished_step(struct dfs_meta *meta)
+static dfs_time_ns unfinished_step(struct dfs_meta *meta)
 {
     if (!meta_unfinished_may_come_back(meta))
         forget_all(meta);
+    return DFS_NEVER;
 }
+
+const struct meta_task meta_unfinished_task = {
+    .init = unfinished_init, .close = unfinished_close, .step = unfinished_step};

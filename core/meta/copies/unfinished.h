@@ -19,9 +19,6 @@ struct meta_unfinished {
     struct dfs_list all;
 };
 
-void meta_unfinished_init(struct dfs_meta *meta);
-void meta_unfinished_close(struct dfs_meta *meta);
-
 /* The data server has a block that no file has. `counted`: meta_lost_add has counted it. Does nothing for blocks of this epoch and of unknown ones, nor once
  * clients have had time to come back and none did. */
 void meta_unfinished_note(struct dfs_meta *meta, const struct meta_node *node, const struct dfs_block_id *id,
@@ -46,8 +43,5 @@ void meta_unfinished_committed(struct dfs_meta *meta, const struct meta_upload *
 
 /* A resumed upload ends without a commit. Its blocks now count as orphans. */
 void meta_unfinished_abandoned(struct dfs_meta *meta, const struct meta_upload *upload);
-
-/* Forgets all when no client can come back for them. To be called now and then. */
-void meta_unfinished_step(struct dfs_meta *meta);
 
 #endif

@@ -2,19 +2,20 @@
 
 #include "core/base/mem.h"
 #include "core/meta/server/reply.h"
+#include "core/meta/server/task.h"
 
 #include <string.h>
 
 /* Init and close ----------------------------------------------------------------------------------------- */
 
-void meta_verifies_init(struct dfs_meta *meta)
+static void verifies_init(struct dfs_meta *meta)
 {
     meta->verifies = dfs_alloc_zero(sizeof *meta->verifies);
     dfs_list_init(&meta->verifies->free);
     dfs_heap_init(&meta->verifies->timers);
 }
 
-void meta_verifies_close(struct dfs_meta *meta)
+static void verifies_close(struct dfs_meta *meta)
 {
     struct meta_verifies *verifies = meta->verifies;
 
@@ -180,7 +181,7 @@ void meta_verify_node_lost(struct dfs_meta *meta, struct meta_node *node)
 
 /* Time --------------------------------------------------------------------------------------------------- */
 
-void meta_verify_step(struct dfs_meta *meta)
+static dfs_time_ns verify_step(struct dfs_meta *meta)
 {
     struct dfs_heap_item *item;
 
@@ -190,9 +191,13 @@ void meta_verify_step(struct dfs_meta *meta)
         meta_node_probe(meta, meta_node_at(meta, verify->node));
         verify_end(meta, verify, DFS_TIMEOUT);
     }
+    return DFS_NEVER;
 }
 
-dfs_time_ns meta_verify_deadline(const struct dfs_meta *meta)
+static dfs_time_ns verify_deadline(const struct dfs_meta *meta)
 {
     return dfs_heap_next(&meta->verifies->timers);
 }
+
+const struct meta_task meta_verify_task = {
+    .init = verifies_init, .close = verifies_close, .step = verify_step, .deadline = verify_deadline};

@@ -49,8 +49,6 @@ struct meta_verifies {
     bool is_full;           /* meta_verify_has_room said no, and none has ended since */
 };
 
-void meta_verifies_init(struct dfs_meta *meta);
-void meta_verifies_close(struct dfs_meta *meta);
 void meta_node_verifies_init(struct meta_node *node);
 void meta_node_verifies_close(struct meta_node *node);
 
@@ -67,8 +65,5 @@ void meta_verify_answered(struct dfs_meta *meta, const struct meta_node *node, u
                           const struct dfs_m_verify_done *done);
 /* The data server cannot answer any more: all its orders end, UNREACHABLE. */
 void meta_verify_node_lost(struct dfs_meta *meta, struct meta_node *node);
-
-void meta_verify_step(struct dfs_meta *meta);
-dfs_time_ns meta_verify_deadline(const struct dfs_meta *meta); /* fair */
 
 #endif

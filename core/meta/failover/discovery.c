@@ -7,6 +7,7 @@
 #include "core/meta/failover/servers.h"
 #include "core/meta/persist/settings.h"
 #include "core/meta/server/reply.h"
+#include "core/meta/server/task.h"
 
 #include <string.h>
 
@@ -14,12 +15,17 @@
 #define INVITE_EVERY_NS (5 * DFS_SECONDS)
 #define INVITES_MAX 64 /* at a time */
 
-void meta_discovery_init(struct dfs_meta *meta)
+static void discovery_init(struct dfs_meta *meta)
 {
     meta->discovery = dfs_alloc_zero(sizeof *meta->discovery);
     /* Otherwise the host would not be told if the first map is empty, and would keep sharing its metrics. */
     meta->discovery->map.shares_metrics = meta->config.shared_metrics;
     meta->discovery->has_changed = meta->config.shared_metrics;
+}
+
+static void discovery_close(struct dfs_meta *meta)
+{
+    dfs_free(meta->discovery);
 }
 
 static bool is_loopback(const struct dfs_addr *addr)
@@ -172,7 +178,8 @@ void meta_discovery_on_append(struct dfs_meta *meta)
     meta_after_sync(meta, on_synced, &(struct meta_after){0});
 }
 
-void meta_discovery_step(struct dfs_meta *meta)
+/* It needs no deadline: heartbeats and the requests to the auth server cause enough steps. */
+static dfs_time_ns discovery_step(struct dfs_meta *meta)
 {
     struct meta_discovery *discovery = meta->discovery;
     /* A new leader that has not read the reports of the others must not make its peers forget them. */
@@ -182,7 +189,7 @@ void meta_discovery_step(struct dfs_meta *meta)
 
     if ((meta->now < discovery->check_at && !takes_over) || discovery->unsynced > 0 ||
         (!meta_is_serving(meta) && meta->phase != META_FOLLOWING))
-        return;
+        return DFS_NEVER;
     discovery->check_at = dfs_time_add(meta->now, CHECK_EVERY_NS);
     build(meta, &next);
     const bool has_changed = dfs_cluster_map_set(&discovery->map, &next, &meta->env);
@@ -190,13 +197,13 @@ void meta_discovery_step(struct dfs_meta *meta)
     discovery->has_changed |= has_changed;
     discovery->is_authoritative |= takes_over;
     if (!meta_is_serving(meta))
-        return;
+        return DFS_NEVER;
     /* Changes wait for the expected servers anyway, and these usually join at once. */
     if (takes_over && leader_of(meta).port == 0 && meta->nodes->expected > 0)
         discovery->invite_at = dfs_time_add(meta->now, INVITE_EVERY_NS);
     invite(meta);
     if (!has_changed && !takes_over)
-        return;
+        return DFS_NEVER;
     dfs_list_each(at, &meta->conns->all)
     {
         struct meta_peer *peer = dfs_container_of(at, struct meta_peer, all);
@@ -204,4 +211,7 @@ void meta_discovery_step(struct dfs_meta *meta)
         if (peer->version != 0)
             send_map(meta, peer);
     }
+    return DFS_NEVER;
 }
+
+const struct meta_task meta_discovery_task = {.init = discovery_init, .close = discovery_close, .step = discovery_step};

@@ -26,13 +26,6 @@ struct meta_discovery {
     "data servers are running, but none joins this metadata server, so changes and backups are blocked; if the " \
     "cluster was restored on another host, use that one"
 
-/* dfs_free releases meta->discovery. */
-void meta_discovery_init(struct dfs_meta *meta);
-
-/* Sends changes of the map to all peers, and invites absent data servers. It needs no deadline: heartbeats and the
- * requests to the auth server cause enough steps. */
-void meta_discovery_step(struct dfs_meta *meta);
-
 /* Call after appending a record that may change the map. It is published once that is durable: peers that had revoked
  * a server because of a lost record would reject it as the next leader. */
 void meta_discovery_on_append(struct dfs_meta *meta);

@@ -3,6 +3,7 @@
 #include "core/base/mem.h"
 #include "core/meta/persist/presence.h"
 #include "core/meta/server/conn.h"
+#include "core/meta/server/task.h"
 
 #define AIM_EVERY_NS (500 * DFS_MILLISECONDS)
 
@@ -111,7 +112,7 @@ static struct dfs_obstacle result_of(const struct dfs_meta *meta)
     return *local;
 }
 
-dfs_time_ns meta_rehearsal_step(struct dfs_meta *meta)
+static dfs_time_ns rehearsal_step(struct dfs_meta *meta)
 {
     struct meta_rehearsal *rehearsal = meta->rehearsal;
 
@@ -154,3 +155,5 @@ const struct dfs_obstacle *meta_rehearsal_local(const struct dfs_meta *meta)
 {
     return meta->presence->obstacle.kind != DFS_OBSTACLE_NONE ? &meta->presence->obstacle : &meta->config.host.obstacle;
 }
+
+const struct meta_task meta_rehearsal_task = {.step = rehearsal_step};

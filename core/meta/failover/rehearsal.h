@@ -25,8 +25,6 @@ struct meta_rehearsal {
 void meta_rehearsal_init(struct dfs_meta *meta);
 void meta_rehearsal_close(struct dfs_meta *meta); /* before the connections */
 
-/* Returns the next deadline (mono). */
-dfs_time_ns meta_rehearsal_step(struct dfs_meta *meta);
 /* For OPEN, RECV and CLOSED. false: the connection is not a probe. */
 bool meta_rehearsal_on_event(struct dfs_meta *meta, const struct dfs_event *event);
 

@@ -3,6 +3,7 @@
 #include "core/meta/failover/rehearsal.h"
 #include "core/meta/journal/lead.h"
 #include "core/meta/failover/servers.h"
+#include "core/meta/server/task.h"
 #include "core/wire/link.h"
 
 #define ROUND_NS (10 * DFS_SECONDS)
@@ -74,8 +75,10 @@ static void repeat_datagrams(struct dfs_meta *meta, struct meta_standby_probes *
     }
 }
 
-dfs_time_ns meta_standby_probes_step(struct dfs_meta *meta, struct meta_standby_probes *probes)
+static dfs_time_ns standby_probes_step(struct dfs_meta *meta)
 {
+    struct meta_standby_probes *probes = &meta->servers->probes;
+
     if (meta_lead_is_alone(meta->lead))
         return DFS_NEVER;
     if (meta->fair >= probes->due) {
@@ -114,3 +117,5 @@ bool meta_standby_probes_on_datagram(struct dfs_meta *meta, struct meta_standby_
     }
     return true;
 }
+
+const struct meta_task meta_standby_probes_task = {.step = standby_probes_step};

@@ -26,9 +26,6 @@ struct meta_standby_probes {
     bool receives;         /* a datagram has arrived in this round, so this server's own port is open */
 };
 
-/* Call this while the server leads. Returns when it wants to be called again. */
-dfs_time_ns meta_standby_probes_step(struct dfs_meta *meta, struct meta_standby_probes *probes);
-
 /* Takes every EV_DATAGRAM, on a standby too. false: it is not a probe. */
 bool meta_standby_probes_on_datagram(struct dfs_meta *meta, struct meta_standby_probes *probes,
                                      const struct dfs_event *event);

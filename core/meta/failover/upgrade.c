@@ -3,6 +3,7 @@
 #include "core/env/marks.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/earlier.h"
+#include "core/meta/server/task.h"
 
 /* This server's own report may still be that of its previous process. */
 static bool cannot_read(const struct dfs_meta *meta, const struct meta_server *server, uint32_t format)
@@ -30,12 +31,15 @@ const struct meta_server *meta_upgrade_awaited(const struct dfs_meta *meta)
     return NULL;
 }
 
-void meta_upgrade_step(struct dfs_meta *meta)
+static dfs_time_ns upgrade_step(struct dfs_meta *meta)
 {
     if (!meta_earlier_is_pending(meta) || meta->servers->hearings == 0 || meta_upgrade_awaited(meta) != NULL)
-        return;
+        return DFS_NEVER;
     DFS_MARK(&meta->env, UPGRADE_COMPLETED);
     meta_append_group(meta);
     meta_append_migration(meta, meta_earlier_last_step());
     dfs_trace_note(&meta->env, DFS_OK, "all metadata servers are upgraded, so ACLs and journal format 9 have begun");
+    return DFS_NEVER;
 }
+
+const struct meta_task meta_upgrade_task = {.step = upgrade_step};

@@ -12,7 +12,4 @@ const struct meta_server *meta_upgrade_too_old(const struct dfs_meta *meta);
 /* A listed server, running or not, that cannot read this release's format; NULL: there is none. */
 const struct meta_server *meta_upgrade_awaited(const struct dfs_meta *meta);
 
-/* The leader begins that format once it awaits no server. */
-void meta_upgrade_step(struct dfs_meta *meta);
-
 #endif

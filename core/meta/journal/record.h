@@ -163,7 +163,7 @@
 /* Whether metadata moves blocks to emptier data servers. */
 #define META_FIELDS_R_REBALANCE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_BOOL(NUM, S, on)
 
-/* The blocks whose replicas the next leader must compare again (copies/recheck.h). It replaces the previous list. */
+/* The blocks whose replicas the next leader must compare again (copies/recheck.c). It replaces the previous list. */
 #define META_DISPUTED_MAX 64
 #define META_FIELDS_R_DISPUTED(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     LIST(S, blocks, block, META_DISPUTED_MAX)

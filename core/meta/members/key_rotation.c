@@ -3,8 +3,9 @@
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/server/reply.h"
+#include "core/meta/server/task.h"
 
-void meta_key_rotation_start(struct dfs_meta *meta)
+static void key_rotation_start(struct dfs_meta *meta)
 {
     meta->keys->signing = meta->keys->newest;
     if (meta->config.key_lifetime_ns > 0)
@@ -37,16 +38,25 @@ void meta_key_rotate(struct dfs_meta *meta)
     meta_after_sync(meta, keys_rotated, &after);
 }
 
-void meta_key_rotation_step(struct dfs_meta *meta)
+static dfs_time_ns key_rotation_step(struct dfs_meta *meta)
 {
     const dfs_duration_ns half = meta->config.key_lifetime_ns / 2;
 
     if (meta->fair < meta->keys->due)
-        return;
+        return DFS_NEVER;
     if (meta->keys->signing != meta->keys->newest) {
         meta->keys->signing = meta->keys->newest;
         meta->keys->due = half == 0 ? DFS_NEVER : dfs_time_add(meta->fair, half);
     } else {
         meta_key_rotate(meta);
     }
+    return DFS_NEVER;
 }
+
+static dfs_time_ns key_rotation_deadline(const struct dfs_meta *meta)
+{
+    return meta->keys->due;
+}
+
+const struct meta_task meta_key_rotation_task = {
+    .start = key_rotation_start, .step = key_rotation_step, .deadline = key_rotation_deadline};

@@ -6,6 +6,7 @@
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/numbers.h"
+#include "core/meta/server/task.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -113,13 +114,13 @@ static void skip_incarnations(struct dfs_meta *meta)
         meta->nodes->incarnation = wall_ms;
 }
 
-void meta_following_init(struct dfs_meta *meta)
+static void following_init(struct dfs_meta *meta)
 {
     meta->following = dfs_alloc_zero(sizeof *meta->following);
     dfs_list_init(&meta->following->refusals);
 }
 
-void meta_following_close(struct dfs_meta *meta)
+static void following_close(struct dfs_meta *meta)
 {
     struct dfs_list *at;
 
@@ -198,19 +199,20 @@ static void try_confirm(struct dfs_meta *meta)
     dfs_trace_note(&meta->env, DFS_OK, "the data servers have confirmed the recovered metadata");
 }
 
-void meta_following_step(struct dfs_meta *meta)
+static dfs_time_ns following_step(struct dfs_meta *meta)
 {
     const struct meta_epoch *epoch = meta->admits_newer ? meta_epochs_find(meta->epochs, meta->mark) : NULL;
 
     if (meta->unconfirmed)
         try_confirm(meta);
     if (epoch == NULL || !epoch->restoring || !meta->nodes->warm || meta->nodes->states[DFS_NODE_ACTIVE] == 0)
-        return;
+        return DFS_NEVER;
     meta_append_group(meta);
     meta_append(
         meta, META_RECORD_EPOCH,
         &(struct meta_r_epoch){
             .mark = epoch->mark, .epoch = epoch->number, .batch_end = epoch->batch_end, .ended_ms = epoch->ended_ms});
+    return DFS_NEVER;
 }
 
 uint32_t meta_following_refusals(const struct dfs_meta *meta)
@@ -255,3 +257,5 @@ const char *meta_following_trouble(const struct dfs_meta *meta)
                "servers have joined";
     return NULL;
 }
+
+const struct meta_task meta_following_task = {.init = following_init, .close = following_close, .step = following_step};

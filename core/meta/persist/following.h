@@ -33,18 +33,11 @@ struct meta_following {
     size_t lost_count;
 };
 
-void meta_following_init(struct dfs_meta *meta);
-void meta_following_close(struct dfs_meta *meta);
-
 /*
  * May this data server follow this journal? After `dfs meta restore`, or when the data server was started with the permission (`accept`), a
  * mark that the journal lacks is journaled as cut off, and the answer is yes. false: it is remembered as one that refuses.
  */
 bool meta_following_admit(struct dfs_meta *meta, const struct dfs_m_join *join);
-
-/* Once data servers have joined after a restore, confirms the journal, or makes this epoch the last one that admits
- * those of a newer journal. */
-void meta_following_step(struct dfs_meta *meta);
 
 /* Takes note of a file that a start has found, if it begins with META_LOST_PREFIX. */
 void meta_following_found(struct dfs_meta *meta, const char *file);

@@ -5,6 +5,7 @@
 #include "core/meta/journal/journal.h"
 #include "core/meta/persist/checkpoint.h"
 #include "core/meta/server/reply.h"
+#include "core/meta/server/task.h"
 
 /* Between two passes: the more there is to read, the longer. */
 #define REST_MIN_NS (7 * DFS_SECONDS)
@@ -19,12 +20,12 @@
 /* While reads fail, each finding adds this to the time between two checkpoints. */
 #define REWRITE_STEP_NS (15 * DFS_SECONDS)
 
-void meta_presence_init(struct dfs_meta *meta)
+static void presence_init(struct dfs_meta *meta)
 {
     meta->presence = dfs_alloc_zero(sizeof *meta->presence);
 }
 
-void meta_presence_close(struct dfs_meta *meta)
+static void presence_close(struct dfs_meta *meta)
 {
     meta_reread_close(&meta->presence->reread);
     dfs_free(meta->presence);
@@ -37,7 +38,7 @@ static void set_lost(struct dfs_meta *meta, bool lost)
     meta->answers->files_are_missing = lost;
 }
 
-dfs_time_ns meta_presence_step(struct dfs_meta *meta)
+static dfs_time_ns presence_step(struct dfs_meta *meta)
 {
     struct meta_presence *presence = meta->presence;
 
@@ -130,3 +131,5 @@ void meta_presence_on_checkpoint(struct dfs_meta *meta, enum dfs_status status)
     dfs_trace_note(&meta->env, DFS_OK, "the files in the metadata directory have been rewritten");
     meta_answers_release(meta);
 }
+
+const struct meta_task meta_presence_task = {.init = presence_init, .close = presence_close, .step = presence_step};

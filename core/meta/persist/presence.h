@@ -20,11 +20,6 @@ struct meta_presence {
     struct dfs_obstacle obstacle; /* damage that the first checkpoint has not cured */
 };
 
-void meta_presence_init(struct dfs_meta *meta);
-void meta_presence_close(struct dfs_meta *meta);
-
-/* While the server leads or follows. Returns the next deadline (mono). */
-dfs_time_ns meta_presence_step(struct dfs_meta *meta);
 /* A file is gone: writes everything anew. */
 void meta_presence_lost(struct dfs_meta *meta);
 void meta_presence_on_disk(struct dfs_meta *meta, const struct dfs_disk_done *done);

@@ -6,6 +6,7 @@
 #include "core/meta/persist/checkpoint.h"
 #include "core/meta/server/conn.h"
 #include "core/meta/server/reply.h"
+#include "core/meta/server/task.h"
 #include "core/meta/state/layouts.h"
 #include "core/meta/state/properties.h"
 #include "core/meta/state/blockmap.h"
@@ -82,18 +83,18 @@ void meta_space_ran_out(struct dfs_meta *meta)
     meta->space->due = dfs_time_add(meta->now, LOOK_EVERY_NS);
 }
 
-void meta_space_init(struct dfs_meta *meta)
+static void space_init(struct dfs_meta *meta)
 {
     meta->space = dfs_alloc_zero(sizeof *meta->space);
 }
 
-void meta_space_close(struct dfs_meta *meta)
+static void space_close(struct dfs_meta *meta)
 {
     dfs_free(meta->space);
     meta->space = NULL;
 }
 
-dfs_time_ns meta_space_step(struct dfs_meta *meta)
+static dfs_time_ns space_step(struct dfs_meta *meta)
 {
     struct meta_space *space = meta->space;
     const struct dfs_disk_op op = {.verb = DFS_DISK_SPACE, .token = META_DISK_TOKEN(META_DISK_SPACE, 0)};
@@ -154,3 +155,5 @@ void meta_space_on_disk(struct dfs_meta *meta, const struct dfs_disk_done *done)
         meta_checkpoint_ask(meta); /* the one that failed for want of room */
     }
 }
+
+const struct meta_task meta_space_task = {.init = space_init, .close = space_close, .step = space_step};

@@ -22,11 +22,6 @@ struct meta_space {
     bool is_urgent;        /* the leader may hand over to this server, so the figures must be recent */
 };
 
-void meta_space_init(struct dfs_meta *meta);
-void meta_space_close(struct dfs_meta *meta);
-
-/* Asks the disk for its free room: often while the journal grows or room is short. Returns the next deadline (mono). */
-dfs_time_ns meta_space_step(struct dfs_meta *meta);
 void meta_space_on_disk(struct dfs_meta *meta, const struct dfs_disk_done *done);
 /* The disk will soon be short, as of its last answer. */
 bool meta_space_is_low(const struct dfs_meta *meta);

@@ -7,6 +7,7 @@
 #include "core/meta/reclaim/settle.h"
 #include "core/meta/reclaim/thin.h"
 #include "core/meta/server/reply.h"
+#include "core/meta/server/task.h"
 #include "core/meta/sessions/session.h"
 
 #define POLL_NS (50 * DFS_MILLISECONDS)
@@ -20,7 +21,7 @@
 #define ROUTINE_PAUSE_NS 3000
 #define FRUITLESS_PAUSE_NS 30000
 
-void meta_reclaim_close(struct dfs_meta *meta)
+static void reclaim_close(struct dfs_meta *meta)
 {
     meta_round_free(meta->reclaim->round);
     meta_shortages_close(meta);
@@ -77,7 +78,7 @@ static void poll_limits(struct dfs_meta *meta)
     reclaim->round = meta_round_new(meta);
 }
 
-dfs_time_ns meta_reclaim_step(struct dfs_meta *meta)
+static dfs_time_ns reclaim_step(struct dfs_meta *meta)
 {
     struct meta_reclaim *reclaim = meta->reclaim;
 
@@ -96,3 +97,5 @@ dfs_time_ns meta_reclaim_step(struct dfs_meta *meta)
     end_round(meta);
     return reclaim->is_asked || reclaim->is_settling ? reclaim->urgent_at : DFS_NEVER;
 }
+
+const struct meta_task meta_reclaim_task = {.init = meta_shortages_init, .close = reclaim_close, .step = reclaim_step};

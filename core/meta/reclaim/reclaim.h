@@ -31,9 +31,4 @@ struct meta_early_expiry {
     bool is_fresh;   /* the round began in this step, so its survey has seen the present state */
 };
 
-void meta_reclaim_close(struct dfs_meta *meta);
-
-/* Returns the next deadline (mono). */
-dfs_time_ns meta_reclaim_step(struct dfs_meta *meta);
-
 #endif

@@ -1,6 +1,7 @@
 #include "core/meta/server/conn.h"
 
 #include "core/base/mem.h"
+#include "core/meta/server/task.h"
 #include "core/meta/state/blockmap.h"
 
 /* Phases of a peer --------------------------------------------------------------------------------------- */
@@ -341,7 +342,7 @@ static const char *peer_overdue(const struct dfs_meta *meta, const struct meta_p
     return NULL;
 }
 
-dfs_time_ns meta_conns_step(struct dfs_meta *meta)
+static dfs_time_ns conns_step(struct dfs_meta *meta)
 {
     struct dfs_heap_item *item;
 
@@ -361,3 +362,5 @@ dfs_time_ns meta_conns_step(struct dfs_meta *meta)
     }
     return meta_mono(meta, dfs_heap_next(&meta->conns->timers));
 }
+
+const struct meta_task meta_conns_task = {.step = conns_step};

@@ -100,8 +100,6 @@ void meta_conns_accept(struct dfs_meta *meta, const struct dfs_event *event);
 /* Begins a connection of metadata's own. Its end is reported like any other. */
 struct meta_peer *meta_peer_connect(struct dfs_meta *meta, const struct dfs_addr *to, enum dfs_role role,
                                     enum meta_peer_kind kind, dfs_duration_ns timeout_ns);
-/* Closes half-open, slow and idle ones; returns the next deadline (mono). */
-dfs_time_ns meta_conns_step(struct dfs_meta *meta);
 /* At the end of a step: frees what was closed in it. */
 void meta_conns_free_closed(struct dfs_meta *meta);
 

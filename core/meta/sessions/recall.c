@@ -6,6 +6,7 @@
 #include "core/meta/persist/apply.h"
 #include "core/meta/persist/space.h"
 #include "core/meta/server/parked.h"
+#include "core/meta/server/task.h"
 #include "core/meta/sessions/reservations.h"
 #include "core/meta/state/order.h"
 #include "core/meta/tree/inode.h"
@@ -47,7 +48,7 @@ void meta_lease_drop(struct dfs_meta *meta, struct meta_lease *lease)
     meta_leases_remove(&meta->clients->leases, lease);
 }
 
-void meta_leases_step(struct dfs_meta *meta)
+static dfs_time_ns leases_step(struct dfs_meta *meta)
 {
     struct meta_lease *lease;
 
@@ -56,6 +57,7 @@ void meta_leases_step(struct dfs_meta *meta)
          meta->now - lease->used_at >= REMEMBERED_NS;
          i++)
         meta_lease_drop(meta, lease);
+    return DFS_NEVER;
 }
 
 static bool is_contended(const struct dfs_meta *meta, uint64_t folder, bool is_large)
@@ -408,3 +410,5 @@ dfs_time_ns meta_recall_for_change(struct dfs_meta *meta, uint64_t session, stru
     }
     return until;
 }
+
+const struct meta_task meta_leases_task = {.step = leases_step};

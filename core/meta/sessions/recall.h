@@ -47,7 +47,4 @@ bool meta_lease_is_shared(const struct dfs_meta *meta, uint64_t folder, uint64_t
 /* Removes a lease that its holder no longer uses. */
 void meta_lease_drop(struct dfs_meta *meta, struct meta_lease *lease);
 
-/* Forgets leases that ended long ago. */
-void meta_leases_step(struct dfs_meta *meta);
-
 #endif

@@ -5,6 +5,7 @@
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/holds.h"
 #include "core/meta/persist/space.h"
+#include "core/meta/server/task.h"
 #include "core/meta/tree/inode.h"
 #include "core/meta/tree/save.h"
 
@@ -77,7 +78,7 @@ void meta_reservations_scan(struct dfs_meta *meta)
     scan->left = scan->end;
 }
 
-dfs_time_ns meta_reservations_step(struct dfs_meta *meta)
+static dfs_time_ns reservations_step(struct dfs_meta *meta)
 {
     struct meta_reservation_scan *scan = &meta->clients->scan;
 
@@ -95,3 +96,5 @@ dfs_time_ns meta_reservations_step(struct dfs_meta *meta)
     }
     return scan->left > 0 ? meta->now : DFS_NEVER;
 }
+
+const struct meta_task meta_reservations_task = {.step = reservations_step};

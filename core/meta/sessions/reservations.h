@@ -24,7 +24,4 @@ void meta_reservations_sweep(struct dfs_meta *meta, const struct meta_session *s
 /* Starts a scan for abandoned reservations, or extends the running one to a full pass. */
 void meta_reservations_scan(struct dfs_meta *meta);
 
-/* Continues the scan. Returns the next deadline (mono). */
-dfs_time_ns meta_reservations_step(struct dfs_meta *meta);
-
 #endif

@@ -9,6 +9,7 @@
 #include "core/meta/persist/space.h"
 #include "core/meta/server/parked.h"
 #include "core/meta/server/reply.h"
+#include "core/meta/server/task.h"
 #include "core/meta/sessions/lock_states.h"
 #include "core/meta/sessions/reservations.h"
 #include "core/meta/sessions/session_states.h"
@@ -60,7 +61,7 @@ static void renew_reservations(const struct dfs_meta *meta, const struct meta_se
         hold->reserved_at = meta->now;
 }
 
-void meta_clients_start(struct dfs_meta *meta)
+static void clients_start(struct dfs_meta *meta)
 {
     meta->clients->begun_at = meta->fair;
     meta->clients->begun_wall = meta->wall;
@@ -295,7 +296,7 @@ static void time_out(struct dfs_meta *meta, struct meta_session *session)
         meta_session_end(meta, session, "timeout");
 }
 
-dfs_time_ns meta_sessions_step(struct dfs_meta *meta)
+static dfs_time_ns sessions_step(struct dfs_meta *meta)
 {
     struct meta_clients *clients = meta->clients;
     struct meta_session *session;
@@ -314,3 +315,5 @@ dfs_time_ns meta_sessions_step(struct dfs_meta *meta)
     clients->due = meta->sessions->all.count == 0 ? DFS_NEVER : meta->now + META_SESSIONS_EXAMINE_NS;
     return clients->due;
 }
+
+const struct meta_task meta_sessions_task = {.start = clients_start, .step = sessions_step};

@@ -78,12 +78,6 @@ struct meta_clients {
 void meta_clients_init(struct dfs_meta *meta);
 void meta_clients_close(struct dfs_meta *meta);
 
-/* This server begins to serve. */
-void meta_clients_start(struct dfs_meta *meta);
-
-/* Times out sessions. Returns the next deadline (mono). */
-dfs_time_ns meta_sessions_step(struct dfs_meta *meta);
-
 /* Finds a session of this peer's account and certificate, and notes that recalls go to this peer.
  * SESSION_ENDED; DENIED: it belongs to somebody else. Sends no answer. */
 enum dfs_status meta_session_find(struct dfs_meta *meta, const struct meta_peer *peer, uint64_t id,

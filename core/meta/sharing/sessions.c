@@ -121,7 +121,7 @@ static void session_begin(struct dfs_meta *meta, const struct meta_peer *peer, c
     meta->clients->due = dfs_time_min(meta->clients->due, meta->now + META_SESSIONS_EXAMINE_NS);
 }
 
-/* The client may use versions at once that it has yet to pin, so this cannot wait for meta_sessions_step. */
+/* The client may use versions at once that it has yet to pin, so this cannot wait for their task. */
 static void revive(const struct dfs_meta *meta, struct meta_session *session)
 {
     meta_session_set_lapsed(session, false);

@@ -1,10 +1,15 @@
-#include "core/meta/snapshots/schedules.h"
-
+/*
+ * schedules.c - takes a protected snapshot whenever the wall clock enters another period of a schedule.
+ *
+ * The period is journaled with the snapshot, so a failover neither repeats nor skips it. Snapshots expire by service
+ * time, so a wrong clock can only misname them.
+ */
 #include "core/base/minmax.h"
 #include "core/meta/failover/writable.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/space.h"
+#include "core/meta/server/task.h"
 #include "core/meta/snapshots/take.h"
 #include "core/meta/tree/read.h"
 #include "core/wire/snapshot.h"
@@ -126,7 +131,7 @@ static dfs_time_ns run_all(struct dfs_meta *meta, uint64_t wall_ms)
     return next;
 }
 
-dfs_time_ns meta_schedules_step(struct dfs_meta *meta)
+static dfs_time_ns schedules_step(struct dfs_meta *meta)
 {
     const struct meta_taking *taking = meta->taking;
     const uint64_t wall_ms = meta->wall / DFS_MILLISECONDS;
@@ -143,3 +148,5 @@ dfs_time_ns meta_schedules_step(struct dfs_meta *meta)
     }
     return dfs_time_add(meta->now, (taking->quiet_until_ms - wall_ms) * DFS_MILLISECONDS);
 }
+
+const struct meta_task meta_schedules_task = {.step = schedules_step};

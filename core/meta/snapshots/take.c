@@ -1,5 +1,6 @@
 #include "core/meta/snapshots/take.h"
 
+#include "core/base/mem.h"
 #include "core/base/minmax.h"
 #include "core/env/derived.h"
 #include "core/meta/failover/writable.h"
@@ -7,6 +8,7 @@
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/folders.h"
 #include "core/meta/persist/space.h"
+#include "core/meta/server/task.h"
 #include "core/meta/sessions/session.h"
 #include "core/meta/sessions/write_lease.h"
 #include "core/wire/snapshot.h"
@@ -206,7 +208,7 @@ const char *meta_snapshots_keep_folder(const struct dfs_meta *meta, const struct
 
 /* In the background -------------------------------------------------------------------------------------- */
 
-void meta_snapshots_start(struct dfs_meta *meta)
+static void snapshots_start(struct dfs_meta *meta)
 {
     meta->taking->passes = meta->ns->rows.by_slot.count > 0;
     meta->taking->is_sweeping = meta->taking->passes > 0;
@@ -281,7 +283,7 @@ static dfs_time_ns sweep(struct dfs_meta *meta)
     return taking->passes > 0 ? meta->now : DFS_NEVER;
 }
 
-dfs_time_ns meta_snapshots_step(struct dfs_meta *meta)
+static dfs_time_ns snapshots_step(struct dfs_meta *meta)
 {
     if (meta->ns->snapshots.due == NULL && meta->taking->passes == 0)
         return DFS_NEVER;
@@ -291,3 +293,16 @@ dfs_time_ns meta_snapshots_step(struct dfs_meta *meta)
 
     return dfs_time_min(next, sweep(meta));
 }
+
+static void snapshots_init(struct dfs_meta *meta)
+{
+    meta->taking = dfs_alloc_zero(sizeof *meta->taking);
+}
+
+static void snapshots_close(struct dfs_meta *meta)
+{
+    dfs_free(meta->taking);
+}
+
+const struct meta_task meta_snapshots_task = {
+    .init = snapshots_init, .close = snapshots_close, .start = snapshots_start, .step = snapshots_step};

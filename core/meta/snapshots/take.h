@@ -67,10 +67,4 @@ void meta_snapshot_delete(struct dfs_meta *meta, uint64_t tick, const char *why)
 /* Why this directory must stay, or NULL. */
 const char *meta_snapshots_keep_folder(const struct dfs_meta *meta, const struct meta_folder *folder);
 
-/* This server begins to serve. */
-void meta_snapshots_start(struct dfs_meta *meta);
-
-/* Expires snapshots and sweeps. Returns the next deadline (mono). */
-dfs_time_ns meta_snapshots_step(struct dfs_meta *meta);
-
 #endif
