@@ -33,6 +33,8 @@ static bool take_batches(struct dfs_meta *meta, const struct dfs_buf *bulk, uint
     struct meta_receiver *receiver = meta->receiver;
     struct meta_batch batch;
 
+    /* Rule 2: a standby stores only the batches of the leader whose term it has read last. */
+    DFS_ASSERT(receiver->last.epoch == meta->lead->term.epoch && receiver->last.draw == meta->lead->term.draw);
     for (size_t at = 0; at < bulk->count; at += meta_batch_room(batch.bytes), first++) {
         if (meta_batch_parse(bulk->bytes + at, bulk->count - at, META_MAGIC_JOURNAL, &batch) != META_BATCH_GOOD ||
             meta_batch_room(batch.bytes) > bulk->count - at || batch.number != first)

@@ -382,9 +382,11 @@ static void on_end(struct dfs_meta *meta)
     later(meta);
     if (has_old_reports)
         meta_servers_hurry(meta);
-    if (is_allowed && !has_old_reports && !is_other_ahead(meta) && !is_other_too_old(meta) && can_begin(meta))
+    if (is_allowed && !has_old_reports && !is_other_ahead(meta) && !is_other_too_old(meta) && can_begin(meta)) {
+        /* Rule 2 of stream.h. */
+        DFS_ASSERT(!meta_lead_streams(lead) || is_closed || meta_term_includes(&lead->term, &meta->config.node));
         claim(meta);
-    else if (claim_at > meta->now)
+    } else if (claim_at > meta->now)
         meta->standby->read_at = dfs_time_min(meta->standby->read_at, claim_at);
 }
 

@@ -82,6 +82,19 @@ static void reach_term(const struct dfs_meta *meta, struct reach *reach, const s
         reach_follower(reach, meta_stream_find(meta, &standbys.at[i]));
 }
 
+/* Rule 1. */
+static void assert_set_has_commits(const struct dfs_meta *meta)
+{
+    const struct meta_standbys members = meta_term_standbys(&meta->lead->term);
+
+    DFS_ASSERT(meta_stream_durable(meta) >= meta->journal->committed);
+    for (uint32_t i = 0; i < members.count; i++) {
+        const struct meta_follower *member = meta_stream_find(meta, &members.at[i]);
+
+        DFS_ASSERT(member != nullptr && member->durable >= meta->journal->committed);
+    }
+}
+
 bool meta_stream_settle(struct dfs_meta *meta)
 {
     struct meta_stream *stream = meta->stream;
@@ -96,15 +109,19 @@ bool meta_stream_settle(struct dfs_meta *meta)
 
     if (lead->is_changing)
         reach_term(meta, &reach, &lead->proposed);
-    if (stream->awaits_candidate)
+    if (stream->stage == META_CANDIDATE_AWAITED)
         reach.durable = dfs_min(reach.durable, stream->candidate->durable);
     const bool is_confirmed = !is_alone && reach.answered > stream->confirmed;
 
     if (is_confirmed) {
+        DFS_ASSERT(reach.answered <= lead->asked); /* rule 3: only what was asked under this term confirms it */
         stream->confirmed = reach.answered;
         meta_lead_answer(lead, reach.answered, DFS_OK);
     }
-    return meta_streamed_land(meta->journal, reach.durable) || is_confirmed;
+    if (!meta_streamed_land(meta->journal, reach.durable))
+        return is_confirmed;
+    assert_set_has_commits(meta);
+    return true;
 }
 
 /* Sending ---------------------------------------------------------------------------------------------------------- */
@@ -142,6 +159,7 @@ static void transmit(struct dfs_meta *meta, struct meta_follower *follower, cons
         dfs_link_send(&peer->link, 0, DFS_MSG_STREAM, &message);
         return;
     }
+    DFS_ASSERT(batches->first == message.first && batches->last >= batches->first); /* the stream has no gaps */
     follower->sent = batches->last;
     dfs_link_send_bulk(&peer->link, 0, DFS_MSG_STREAM, &message, batches->buf, batches->start, batches->count);
 }

@@ -50,15 +50,22 @@ struct meta_follower {
     struct meta_reader reader;
 };
 
+/* How far a spare has come on its way into the set. */
+enum meta_candidate_stage : uint8_t {
+    META_CANDIDATE_NONE,
+    META_CANDIDATE_CATCHING_UP, /* it gets each batch at once */
+    META_CANDIDATE_AWAITED      /* it is close, and commits wait for it, so that it can get the whole journal */
+};
+
 struct meta_stream {
     struct meta_follower followers[DFS_METADATA_MAX];
     uint64_t hearings;  /* of servers.h, when the followers were listed */
     uint64_t confirmed; /* the newest operation that all members have answered */
 
     /* Of in_sync.c. */
-    struct meta_follower *candidate; /* for the set; it gets each batch at once. NULL: none */
-    uint64_t goal;                   /* once it has this batch, it is close, */
-    bool awaits_candidate;           /* and commits wait for it */
+    enum meta_candidate_stage stage;
+    struct meta_follower *candidate; /* NULL in the stage NONE */
+    uint64_t goal;                   /* once it has this batch, it is close */
     dfs_time_ns choose_at;           /* fair: no candidate is chosen before, unless a member fails */
     dfs_time_ns failing_since;       /* fair; 0: all members keep up */
     dfs_time_ns spareless_since;     /* fair; 0: a spare keeps up */

@@ -29,6 +29,7 @@ bool meta_streamed_land(struct meta_journal *journal, uint64_t reach)
         meta_journal_count_shared(journal, buf->count);
         dfs_buf_unref(buf);
     }
+    DFS_ASSERT(meta_tail_last(journal) >= journal->own); /* rule 5: an inherited tail is never committed alone */
     journal->synced = journal->committed = meta_tail_last(journal);
     journal->lead->append_at = 0;
     return true;
