@@ -3,6 +3,8 @@
 #include "apps/cli/setup/join_token.h"
 #include "apps/common/os/file.h"
 #include "apps/common/os/password.h"
+#include "core/auth/base64url.h"
+#include "core/base/hex.h"
 #include "core/base/mem.h"
 #include "net_real/ca.h"
 #include "net_real/ca_fetch.h"
@@ -287,43 +289,19 @@ int cli_logout(int argc, char **argv)
 
 /* dfs whoami ------------------------------------------------------------------------------------------------------- */
 
-static int base64url_digit(char c)
-{
-    if (c >= 'A' && c <= 'Z')
-        return c - 'A';
-    if (c >= 'a' && c <= 'z')
-        return c - 'a' + 26;
-    if (c >= '0' && c <= '9')
-        return c - '0' + 52;
-    if (c == '-')
-        return 62;
-    return c == '_' ? 63 : -1;
-}
-
 /* Reads the claims of a token without verifying it, for display. NULL: it is no JWT. */
 static json_t *claims_of(const char *token)
 {
-    const char *at = strchr(token, '.');
-    char text[DFS_TOKEN_BYTES_MAX];
-    size_t count = 0;
-    unsigned bits = 0;
-    unsigned held = 0;
+    const char *dot = strchr(token, '.');
+    uint8_t text[DFS_TOKEN_BYTES_MAX];
 
-    if (at == NULL)
-        return NULL;
-    for (at++; *at != '\0' && *at != '.'; at++) {
-        const int digit = base64url_digit(*at);
+    if (dot == nullptr)
+        return nullptr;
+    const size_t chars = strcspn(dot + 1, ".");
 
-        if (digit < 0)
-            return NULL;
-        held = held << 6 | (unsigned)digit;
-        bits += 6;
-        if (bits >= 8) {
-            bits -= 8;
-            text[count++] = (char)(held >> bits & 0xff);
-        }
-    }
-    return json_loadb(text, count, 0, NULL);
+    if (chars > sizeof text || !dfs_base64url_decode(dot + 1, chars, text))
+        return nullptr;
+    return json_loadb((const char *)text, chars * 3 / 4, 0, nullptr);
 }
 
 static bool certificate_fingerprint(const struct dfs_profile *profile, char ret_hex[2 * DFS_FINGERPRINT_BYTES + 1])
@@ -337,8 +315,8 @@ static bool certificate_fingerprint(const struct dfs_profile *profile, char ret_
         (pem.path == NULL || dfs_file_read(pem.path, DFS_TLS_FILE_BYTES_MAX, &text, NULL, NULL) != DFS_OK))
         return false;
     good = dfs_cert_fingerprint(pem.text != NULL ? pem.text : text, bytes) == DFS_OK;
-    for (size_t i = 0; good && i < sizeof bytes; i++)
-        (void)snprintf(ret_hex + 2 * i, 3, "%02x", bytes[i]);
+    if (good)
+        dfs_hex_encode(bytes, sizeof bytes, ret_hex);
     dfs_free(text);
     return good;
 }

@@ -1,5 +1,6 @@
 #include "apps/csi/fields.h"
 
+#include "core/base/hex.h"
 #include "core/base/mac.h"
 #include "core/conf/text.h"
 #include "core/conf/words.h"
@@ -37,8 +38,7 @@ struct csi_id csi_id_of_name(ProtobufCBinaryData name)
         return id;
     id = (struct csi_id){HASH_MARK};
     dfs_sha256(name.data, name.len, digest);
-    for (size_t i = 0; i < HASH_BYTES; i++)
-        (void)snprintf(id.text + strlen(HASH_MARK) + 2 * i, 3, "%02x", digest[i]);
+    dfs_hex_encode(digest, HASH_BYTES, id.text + strlen(HASH_MARK));
     return id;
 }
 

@@ -1,6 +1,7 @@
 #include "core/auth/kept.h"
 
 #include "core/base/assert.h"
+#include "core/base/hex.h"
 #include "core/base/mac.h"
 
 #include <openssl/crypto.h>
@@ -32,9 +33,8 @@ size_t dfs_kept_make(const struct dfs_account *account, const uint8_t bearer[DFS
     dfs_mac_make(&mac, text, count + DFS_FINGERPRINT_BYTES + user_bytes, tag);
     dfs_mac_close(&mac);
     dfs_wipe(&key, sizeof key);
-    for (size_t i = 0; i < sizeof tag; i++, count += 2)
-        (void)snprintf(ret_credential + count, 3, "%02x", tag[i]);
-    return count;
+    dfs_hex_encode(tag, sizeof tag, ret_credential + count);
+    return count + 2 * sizeof tag;
 }
 
 /* Reads a number that ends with '.', and moves behind that. */

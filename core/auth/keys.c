@@ -3,6 +3,7 @@
 
 #include "core/auth/token_jwt.h"
 #include "core/base/assert.h"
+#include "core/base/hex.h"
 #include "core/base/mac.h"
 #include "core/base/mem.h"
 
@@ -135,8 +136,7 @@ static void key_make(struct dfs_signing_keys *keys, const uint8_t random[DFS_KEY
 
     *key = (struct dfs_signing_key){
         .created_s = now_s, .private_pem = private_text(made), .public_pem = public_text(made)};
-    for (size_t i = 0; i < DFS_KEY_KID_RANDOM_BYTES; i++)
-        snprintf(key->kid + 2 * i, 3, "%02x", (unsigned)random[i]);
+    dfs_hex_encode(random, DFS_KEY_KID_RANDOM_BYTES, key->kid);
     EVP_PKEY_free(made);
 }
 

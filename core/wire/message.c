@@ -4,6 +4,7 @@
 #include "core/wire/message.h"
 
 #include "core/base/assert.h"
+#include "core/base/hex.h"
 #include "core/wire/field.h"
 #include "core/wire/layout.h"
 
@@ -394,11 +395,10 @@ static void print_text(struct printer *p, const char *text)
 
 static void print_hex(struct printer *p, const uint8_t *bytes, size_t count)
 {
-    static const char digits[] = "0123456789abcdef";
-
     for (size_t i = 0; i < count; i++) {
-        const char pair[2] = {digits[bytes[i] >> 4], digits[bytes[i] & 15]};
+        char pair[2];
 
+        dfs_hex_print_byte(bytes[i], pair);
         print_bytes(p, pair, sizeof pair);
     }
 }

@@ -1,5 +1,7 @@
 #include "core/wire/object_version.h"
 
+#include "core/base/hex.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -16,20 +18,12 @@ const char *dfs_object_id_print(uint64_t code, char ret_text[DFS_OBJECT_ID_BYTES
 
 uint64_t dfs_object_id_parse(struct dfs_text text)
 {
-    static const char digits[] = "0123456789abcdef";
-    uint64_t value = 0;
+    uint64_t value;
 
     if (dfs_text_equal(text, dfs_text_of("null")))
         return dfs_object_code(0, DFS_OBJECT_NULL);
-    if (text.count != DFS_OBJECT_ID_DIGITS)
+    if (text.count != DFS_OBJECT_ID_DIGITS || !dfs_hex_parse_wide(text.at, text.count, &value))
         return 0;
-    for (uint32_t i = 0; i < text.count; i++) {
-        const char *digit = memchr(digits, text.at[i], sizeof digits - 1);
-
-        if (digit == NULL)
-            return 0;
-        value = value << 4 | (uint64_t)(digit - digits);
-    }
     return ~value <= DFS_OBJECT_ORDER_MAX ? dfs_object_code(~value, 0) : 0;
 }
 

@@ -4,6 +4,7 @@
 #include "apps/common/os/file.h"
 #include "core/auth/enroll.h"
 #include "core/auth/token.h"
+#include "core/base/hex.h"
 #include "core/base/mac.h"
 #include "core/base/mem.h"
 #include "net_real/ca_fetch.h"
@@ -32,38 +33,20 @@ enum dfs_status fingerprint_of_file(const char *file, char ret_text[FINGERPRINT_
         if (status != DFS_OK)
             dfs_why_set(ret_why, "%.300s: no certificate found in the file", file);
     }
-    for (size_t i = 0; status == DFS_OK && i < sizeof bytes; i++)
-        (void)snprintf(ret_text + 2 * i, 3, "%02x", bytes[i]);
+    if (status == DFS_OK)
+        dfs_hex_encode(bytes, sizeof bytes, ret_text);
     dfs_free(text);
     return status;
 }
 
-static int digit_of(char c)
-{
-    static const char digits[] = "0123456789abcdef0123456789ABCDEF";
-    const char *at = c != '\0' ? strchr(digits, c) : NULL;
-
-    return at != NULL ? (int)((at - digits) % 16) : -1;
-}
-
 bool fingerprint_parse(const char *text, uint8_t ret_fingerprint[DFS_FINGERPRINT_BYTES])
 {
-    size_t digits = 0;
-
-    for (; *text != '\0'; text++) {
-        const int digit = digit_of(*text);
-
-        if (*text == ':' && digits % 2 == 0)
-            continue;
-        if (digit < 0 || digits == 2 * DFS_FINGERPRINT_BYTES)
+    for (size_t i = 0; i < DFS_FINGERPRINT_BYTES; i++, text += 2) {
+        text += strspn(text, ":");
+        if (!dfs_hex_decode(text, 1, &ret_fingerprint[i]))
             return false;
-        if (digits % 2 == 0)
-            ret_fingerprint[digits / 2] = (uint8_t)(digit << 4);
-        else
-            ret_fingerprint[digits / 2] |= (uint8_t)digit;
-        digits++;
     }
-    return digits == 2 * DFS_FINGERPRINT_BYTES;
+    return text[strspn(text, ":")] == '\0';
 }
 
 /* Tokens ----------------------------------------------------------------------------------------------------------- */

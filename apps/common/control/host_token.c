@@ -1,5 +1,6 @@
 #include "apps/common/control/host_token.h"
 
+#include "core/base/hex.h"
 #include "core/base/mac.h"
 #include "net_real/real.h"
 
@@ -16,18 +17,12 @@ struct file_name {
     char text[sizeof CONTROL_DIRECTORY "/.json" + ID_BYTES];
 };
 
-static void print_hex(const uint8_t *bytes, size_t count, char *ret_text)
-{
-    for (size_t i = 0; i < count; i++)
-        (void)snprintf(ret_text + 2 * i, 3, "%02x", bytes[i]);
-}
-
 const char *control_hash(const void *bytes, size_t count, char ret_text[CONTROL_HASH_TEXT_BYTES])
 {
     uint8_t digest[CONTROL_HASH_TEXT_BYTES / 2];
 
     dfs_sha256(bytes, count, digest);
-    print_hex(digest, sizeof digest, ret_text);
+    dfs_hex_encode(digest, sizeof digest, ret_text);
     return ret_text;
 }
 
@@ -146,7 +141,7 @@ enum dfs_status host_token_gateway_password(const struct control_local *local, c
     dfs_mac_init(&mac, &key);
     dfs_mac_make_key(&mac, label, strlen(label), &key);
     dfs_mac_close(&mac);
-    print_hex(key.bytes, sizeof key.bytes, ret_password);
+    dfs_hex_encode(key.bytes, sizeof key.bytes, ret_password);
     dfs_wipe(&key, sizeof key);
     return DFS_OK;
 }

@@ -1,6 +1,7 @@
 #include "apps/common/daemon/secrets.h"
 
 #include "apps/common/os/file.h"
+#include "core/base/hex.h"
 #include "core/base/mem.h"
 
 #include <string.h>
@@ -9,29 +10,9 @@
 
 /* Reading ----------------------------------------------------------------------------------------------------------- */
 
-static int hex_digit(char c)
-{
-    if (c >= '0' && c <= '9')
-        return c - '0';
-    if (c >= 'a' && c <= 'f')
-        return c - 'a' + 10;
-    if (c >= 'A' && c <= 'F')
-        return c - 'A' + 10;
-    return -1;
-}
-
 static bool key_read(const char *text, size_t count, struct dfs_key *ret_key)
 {
-    bool good = count == 2 * sizeof ret_key->bytes;
-
-    for (size_t i = 0; good && i < sizeof ret_key->bytes; i++) {
-        const int high = hex_digit(text[2 * i]);
-        const int low = hex_digit(text[2 * i + 1]);
-
-        good = high >= 0 && low >= 0;
-        ret_key->bytes[i] = (uint8_t)((unsigned)high << 4 | (unsigned)low);
-    }
-    return good;
+    return count == 2 * sizeof ret_key->bytes && dfs_hex_decode(text, sizeof ret_key->bytes, ret_key->bytes);
 }
 
 bool dfs_data_secret_number_read(const char *text, size_t count, uint32_t *ret_number)

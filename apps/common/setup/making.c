@@ -3,6 +3,7 @@
 #include "apps/common/address.h"
 #include "apps/common/os/file.h"
 #include "apps/common/os/program.h"
+#include "core/base/hex.h"
 #include "core/base/mac.h"
 #include "core/base/mem.h"
 
@@ -105,8 +106,7 @@ void making_secret(char ret_text[DFS_SECRET_TEXT_BYTES])
     uint8_t bytes[DFS_KEY_BYTES];
 
     making_random(bytes, sizeof bytes);
-    for (size_t i = 0; i < sizeof bytes; i++)
-        (void)snprintf(ret_text + 2 * i, 3, "%02x", bytes[i]);
+    dfs_hex_encode(bytes, sizeof bytes, ret_text);
     dfs_wipe(bytes, sizeof bytes);
 }
 

@@ -1,6 +1,7 @@
 #include "core/data/store/seen.h"
 
 #include "core/base/assert.h"
+#include "core/base/hex.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -14,19 +15,9 @@
 /* Exactly DIGITS hexadecimal digits at *at, which is moved behind them. */
 static bool take_digits(const char **at, uint64_t *ret_value)
 {
-    uint64_t value = 0;
-
-    for (unsigned i = 0; i < DIGITS; i++, (*at)++) {
-        const char c = **at;
-
-        if (c >= '0' && c <= '9')
-            value = value << 4 | (uint64_t)(c - '0');
-        else if (c >= 'a' && c <= 'f')
-            value = value << 4 | (uint64_t)(c - 'a' + 10);
-        else
-            return false;
-    }
-    *ret_value = value;
+    if (!dfs_hex_parse_wide(*at, DIGITS, ret_value))
+        return false;
+    *at += DIGITS;
     return true;
 }
 

@@ -1,6 +1,7 @@
 #include "core/s3/format/object.h"
 
 #include "core/base/escape.h"
+#include "core/base/hex.h"
 #include "core/s3/format/types.h"
 
 #include <stdio.h>
@@ -122,7 +123,7 @@ void s3_object_etag(const struct s3_object *object, const struct dfs_w_item *ite
     } else if (is_etag(stored) || object->md5[0] != '\0') {
         (void)snprintf(ret_etag, S3_ETAG_BYTES, "\"%s\"", is_etag(stored) ? stored : object->md5);
     } else {
-        s3_hex_print(item->file.bytes, DFS_ID_BYTES, digits);
+        dfs_hex_encode(item->file.bytes, DFS_ID_BYTES, digits);
         (void)snprintf(ret_etag, S3_ETAG_BYTES, "\"%s-1\"", digits);
     }
 }
@@ -135,7 +136,7 @@ bool s3_object_has_etag(const struct s3_object *object)
 void s3_object_set_md5(struct s3_object *object, const uint8_t *md5)
 {
     if (md5 != NULL)
-        s3_hex_print(md5, S3_MD5_BYTES, object->md5);
+        dfs_hex_encode(md5, S3_MD5_BYTES, object->md5);
     else
         strcpy(object->md5, EMPTY_MD5);
 }
@@ -144,7 +145,7 @@ void s3_object_set_etag(struct s3_object *object, const uint8_t md5[S3_MD5_BYTES
 {
     char digits[MD5_DIGITS + 1];
 
-    s3_hex_print(md5, S3_MD5_BYTES, digits);
+    dfs_hex_encode(md5, S3_MD5_BYTES, digits);
     s3_object_set(object, S3_ETAG, digits);
     if (parts > 0)
         s3_text_format(&object->values[S3_ETAG], "-%u", parts);

@@ -1,5 +1,6 @@
 #include "core/s3/format/payload.h"
 
+#include "core/base/hex.h"
 #include "core/base/mac.h"
 #include "core/base/minmax.h"
 
@@ -64,8 +65,8 @@ static struct s3_error read_mode(struct s3_payload *payload, const struct s3_hea
         (decoded != NULL && (!s3_number_parse(decoded, &length) || length != head->length)))
         return s3_error(S3_INVALID_REQUEST, "A body in aws-chunked needs a STREAMING- value in x-amz-content-sha256.");
     payload->has_sha256 = mode != NULL && strcmp(mode, "UNSIGNED-PAYLOAD") != 0;
-    if (payload->has_sha256 &&
-        (strlen(mode) != 2 * (size_t)S3_SHA256_BYTES || !s3_hex_parse(mode, S3_SHA256_BYTES, payload->claimed_sha256)))
+    if (payload->has_sha256 && (strlen(mode) != 2 * (size_t)S3_SHA256_BYTES ||
+                                !dfs_hex_decode(mode, S3_SHA256_BYTES, payload->claimed_sha256)))
         return s3_error(S3_INVALID_ARGUMENT, "x-amz-content-sha256 must be a SHA-256 in hex, or UNSIGNED-PAYLOAD.");
     return S3_FINE;
 }

@@ -1,6 +1,7 @@
 #include "core/s3/format/signature.h"
 
 #include "core/base/assert.h"
+#include "core/base/hex.h"
 #include "core/base/mac.h"
 
 #include <openssl/crypto.h>
@@ -316,7 +317,7 @@ static bool signs_text(const struct s3_signing_key *key, const char *text, const
     char digits[S3_SIGNATURE_BYTES];
 
     hmac("SHA256", key->bytes, sizeof key->bytes, text, strlen(text), mac);
-    s3_hex_print(mac, sizeof mac, digits);
+    dfs_hex_encode(mac, sizeof mac, digits);
     return is_same(digits, claimed);
 }
 
@@ -330,7 +331,7 @@ static bool signs(const struct s3_signing_key *key, const char *algorithm, const
 
     for (size_t i = 0; i < sizeof lines / sizeof lines[0]; i++)
         s3_text_add(&text, lines[i]);
-    s3_hex_print(digest, S3_SHA256_BYTES, digits);
+    dfs_hex_encode(digest, S3_SHA256_BYTES, digits);
     s3_text_add(&text, digits);
     const bool is_valid = signs_text(key, text.at, claimed);
 

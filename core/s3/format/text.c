@@ -176,33 +176,6 @@ void s3_text_number_element(struct s3_text *text, const char *name, uint64_t val
     s3_text_element(text, name, digits);
 }
 
-static int value_of_digit(char c)
-{
-    if (c >= '0' && c <= '9')
-        return c - '0';
-    return c >= 'a' && c <= 'f' ? c - 'a' + 10 : c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
-}
-
-bool s3_hex_parse(const char *digits, size_t count, uint8_t *ret_bytes)
-{
-    for (size_t i = 0; i < count; i++) {
-        const int high = value_of_digit(digits[2 * i]);
-        const int low = high < 0 ? -1 : value_of_digit(digits[2 * i + 1]);
-
-        if (low < 0)
-            return false;
-        ret_bytes[i] = (uint8_t)(high << 4 | low);
-    }
-    return true;
-}
-
-void s3_hex_print(const uint8_t *bytes, size_t count, char *ret_digits)
-{
-    for (size_t i = 0; i < count; i++)
-        dfs_hex_print_byte(bytes[i], ret_digits + 2 * i);
-    ret_digits[2 * count] = '\0';
-}
-
 bool s3_percent_decode(char *string, bool plus_is_space)
 {
     uint8_t *end = (uint8_t *)string;
@@ -211,7 +184,7 @@ bool s3_percent_decode(char *string, bool plus_is_space)
         uint8_t byte = plus_is_space && *at == '+' ? ' ' : (uint8_t)*at;
 
         if (*at == '%') {
-            if (!s3_hex_parse(at + 1, 1, &byte) || byte == 0)
+            if (!dfs_hex_decode(at + 1, 1, &byte) || byte == 0)
                 return false;
             at += 2;
         }

@@ -34,11 +34,6 @@ void s3_text_number_element(struct s3_text *text, const char *name, uint64_t val
 /* Decodes in place. false: an escape is malformed or stands for NUL. */
 [[nodiscard]] bool s3_percent_decode(char *string, bool plus_is_space);
 
-/* Writes 2 * count lowercase digits and a NUL. */
-void s3_hex_print(const uint8_t *bytes, size_t count, char *ret_digits);
-/* Reads 2 * count digits in either case, and stops at a NUL. */
-[[nodiscard]] bool s3_hex_parse(const char *digits, size_t count, uint8_t *ret_bytes);
-
 #define S3_BASE64_BYTES(count) (((count) + 2) / 3 * 4 + 1)
 #define S3_BASE64_DECODED_MAX 32
 void s3_base64_print(const uint8_t *bytes, size_t count, char *ret_string);

@@ -1,4 +1,5 @@
 /* CompleteMultipartUpload: one clone of the parts, by their file IDs, whose commit also removes the upload's file. */
+#include "core/base/hex.h"
 #include "core/base/mem.h"
 #include "core/env/marks.h"
 #include "core/s3/operations/janitor.h"
@@ -224,7 +225,7 @@ static bool visit_stored(struct s3_exchange *exchange, const char *path)
         return true;
     if (number > part->number || strcmp(part->etag, "*") == 0 || !s3_etag_matches(part->etag, found->etag) ||
         (part->checksum.algorithm != S3_NO_ALGORITHM && !s3_checksum_has_same_digest(&part->checksum, &checksum)) ||
-        !s3_hex_parse(found->etag + 1, S3_MD5_BYTES, part->md5))
+        !dfs_hex_decode(found->etag + 1, S3_MD5_BYTES, part->md5))
         return false;
     part->checksum = checksum;
     completion->sources[completion->matched] = (struct dfs_w_source){found->item.file, 0, found->item.size_bytes};

@@ -1,4 +1,5 @@
 /* CreateMultipartUpload and AbortMultipartUpload. */
+#include "core/base/hex.h"
 #include "core/s3/operations/janitor.h"
 #include "core/s3/operations/lock_fields.h"
 #include "core/s3/operations/lookup.h"
@@ -62,7 +63,7 @@ static void create(struct s3_exchange *exchange)
 
     dfs_store_be64(bytes, s3->clock.wall / DFS_MILLISECONDS << 8 * (sizeof(uint64_t) - TIME_BYTES));
     s3->env.rng->random(s3->env.ctx, DFS_RNG_ID, bytes + TIME_BYTES, sizeof bytes - TIME_BYTES);
-    s3_hex_print(bytes, sizeof bytes, id);
+    dfs_hex_encode(bytes, sizeof bytes, id);
     s3_upload_init(upload, exchange, id);
     if (s3_failed(exchange, read_checksum(exchange, upload)) || !s3_bucket_accepts_locks(exchange))
         return;

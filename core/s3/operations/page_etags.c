@@ -1,5 +1,6 @@
 #include "core/s3/operations/page_etags.h"
 
+#include "core/base/hex.h"
 #include "core/base/mem.h"
 #include "core/wire/value.h"
 
@@ -76,7 +77,7 @@ static void on_digest(struct s3_digest *digest, const struct dfs_client_result *
         return;
     }
     if (result->status == DFS_OK)
-        s3_hex_print(digest->md5, S3_MD5_BYTES, etags->md5s[reader->index]);
+        dfs_hex_encode(digest->md5, S3_MD5_BYTES, etags->md5s[reader->index]);
     etags->running--;
     read_next(etags, reader);
     if (etags->running == 0)

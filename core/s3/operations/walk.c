@@ -1,5 +1,6 @@
 #include "core/s3/operations/walk.h"
 
+#include "core/base/hex.h"
 #include "core/base/minmax.h"
 #include "core/s3/operations/page_etags.h"
 
@@ -217,7 +218,7 @@ void s3_token_element(struct s3_text *xml, const char *name, const char *key)
     char digits[2 * S3_PATH_BYTES];
 
     DFS_ASSERT(strlen(key) < S3_PATH_BYTES);
-    s3_hex_print((const uint8_t *)key, strlen(key), digits);
+    dfs_hex_encode((const uint8_t *)key, strlen(key), digits);
     s3_text_element(xml, name, digits);
 }
 
@@ -225,7 +226,7 @@ bool s3_read_token(struct s3_exchange *exchange, const char *token, char ret_key
 {
     const size_t count = strlen(token) / 2;
 
-    if (strlen(token) % 2 == 0 && count < S3_PATH_BYTES && s3_hex_parse(token, count, (uint8_t *)ret_key) &&
+    if (strlen(token) % 2 == 0 && count < S3_PATH_BYTES && dfs_hex_decode(token, count, (uint8_t *)ret_key) &&
         dfs_text_is_utf8((struct dfs_text){ret_key, (uint32_t)count})) {
         ret_key[count] = '\0';
         return true;

@@ -1,5 +1,6 @@
 #include "core/s3/server/exchange.h"
 
+#include "core/base/hex.h"
 #include "core/base/mac.h"
 #include "core/base/mem.h"
 #include "core/env/marks.h"
@@ -63,7 +64,7 @@ struct s3_exchange *s3_exchange_new(struct dfs_s3 *s3, uint64_t id)
     exchange->began_at = s3->clock.now;
     exchange->operation = "";
     dfs_store_be64(request_id, s3->run + id);
-    s3_hex_print(request_id, sizeof request_id, exchange->request_id);
+    dfs_hex_encode(request_id, sizeof request_id, exchange->request_id);
     dfs_list_init(&exchange->body.link);
     dfs_client_timer_init(&exchange->silence, &s3->clock, on_silence);
     dfs_client_timer_init(&exchange->keepalive, &s3->clock, on_keepalive);

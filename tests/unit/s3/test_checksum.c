@@ -1,4 +1,5 @@
 /* Digests and CRCs. The expected values come from the CRC catalogue, and from Python's hashlib and zlib. */
+#include "core/base/hex.h"
 #include "core/s3/format/checksum.h"
 #include "tests/unit/base/check.h"
 
@@ -8,7 +9,7 @@ static void assert_digest(struct s3_hash *hash, const char *expected)
     char digits[2 * S3_DIGEST_BYTES_MAX + 1];
 
     s3_hash_finish(hash, digest);
-    s3_hex_print(digest, s3_algorithm_bytes(hash->algorithm), digits);
+    dfs_hex_encode(digest, s3_algorithm_bytes(hash->algorithm), digits);
     assert_string_equal(digits, expected);
 }
 
