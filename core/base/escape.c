@@ -1,5 +1,7 @@
 #include "core/base/escape.h"
 
+#include "core/base/utf8.h"
+
 #include <string.h>
 
 /* U+10FF00 + byte is F4 8F BC+(byte >> 6) 80+(byte & 3F). */
@@ -12,35 +14,9 @@ struct name {
 
 size_t dfs_path_character(const uint8_t *at, size_t left)
 {
-    const uint8_t lead = at[0];
-    size_t length;
-    uint32_t code;
+    const bool is_control = at[0] < 0x20 || at[0] == 0x7f;
 
-    if (lead < 0x80)
-        return lead < 0x20 || lead == 0x7f ? 0 : 1;
-    if (lead >= 0xc2 && lead <= 0xdf) {
-        length = 2;
-        code = lead & 0x1fu;
-    } else if (lead >= 0xe0 && lead <= 0xef) {
-        length = 3;
-        code = lead & 0x0fu;
-    } else if (lead >= 0xf0 && lead <= 0xf4) {
-        length = 4;
-        code = lead & 0x07u;
-    } else {
-        return 0;
-    }
-    if (left < length)
-        return 0;
-    for (size_t i = 1; i < length; i++) {
-        if ((at[i] & 0xc0) != 0x80)
-            return 0;
-        code = code << 6 | (at[i] & 0x3fu);
-    }
-    if ((length == 3 && code < 0x800) || (length == 4 && (code < 0x10000 || code > 0x10ffff)) ||
-        (code >= 0xd800 && code <= 0xdfff))
-        return 0;
-    return length;
+    return is_control ? 0 : dfs_utf8_length(at, left);
 }
 
 /* The byte that is escaped at this place; 0: none. */

@@ -1,4 +1,5 @@
 /* Merges the sorted listings of a directory on all sides, a page at a time. */
+#include "core/base/utf8.h"
 #include "core/sync/inside.h"
 
 static const char *next_name(const struct sync_job *job, enum dfs_sync_side side)
@@ -61,7 +62,7 @@ static void seek(struct sync_page *page, const char *name)
 {
     size_t bytes = strlen(name) - 1;
 
-    while (bytes > 0 && ((unsigned char)name[bytes] & 0xc0) == 0x80) /* within a UTF-8 character */
+    while (bytes > 0 && dfs_utf8_continues(name[bytes]))
         bytes--;
     if (strncmp(name, page->after, bytes) <= 0)
         return;

@@ -5,6 +5,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/hex.h"
+#include "core/base/utf8.h"
 #include "core/wire/field.h"
 #include "core/wire/layout.h"
 
@@ -215,18 +216,6 @@ size_t dfs_encoded_bytes(const struct dfs_layout *layout, const void *value)
 
 /* Decode ------------------------------------------------------------------------------------------------------------ */
 
-/* Length of the UTF-8 sequence that begins with `lead`, 0 for a byte that begins none; RFC 3629, section 4. */
-static size_t utf8_length(uint8_t lead)
-{
-    if (lead < 0x80)
-        return 1;
-    if (lead >= 0xC2 && lead <= 0xDF)
-        return 2;
-    if (lead >= 0xE0 && lead <= 0xEF)
-        return 3;
-    return lead >= 0xF0 && lead <= 0xF4 ? 4 : 0;
-}
-
 /* The length of a prefix without NUL and without bytes above 127, found a word at a time. */
 static size_t ascii_prefix(const uint8_t *at, size_t count)
 {
@@ -246,17 +235,9 @@ bool dfs_text_is_utf8(struct dfs_text text)
     const size_t count = text.count;
 
     for (size_t i = ascii_prefix(at, count); i < count;) {
-        const size_t length = utf8_length(at[i]);
+        const size_t length = at[i] < 0x80 ? 1 : dfs_utf8_length(at + i, count - i);
 
-        if (length == 0 || length > count - i || at[i] == 0)
-            return false;
-        for (size_t k = 1; k < length; k++) {
-            if ((at[i + k] & 0xC0) != 0x80)
-                return false;
-        }
-        /* overlong forms, surrogates, beyond U+10FFFF */
-        if ((at[i] == 0xE0 && at[i + 1] < 0xA0) || (at[i] == 0xED && at[i + 1] > 0x9F) ||
-            (at[i] == 0xF0 && at[i + 1] < 0x90) || (at[i] == 0xF4 && at[i + 1] > 0x8F))
+        if (length == 0 || at[i] == 0)
             return false;
         i += length;
     }

@@ -2,6 +2,7 @@
 
 #include "core/base/escape.h"
 #include "core/base/minmax.h"
+#include "core/base/utf8.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -26,7 +27,7 @@ struct dfs_text dfs_snapshot_name_with_tick(struct dfs_text name, uint64_t tick,
     const int suffix = snprintf(NULL, 0, "-%" PRIu64, tick);
     size_t kept = dfs_min(name.count, DFS_SNAPSHOT_NAME_BYTES_MAX - (size_t)suffix);
 
-    while (kept < name.count && ((uint8_t)name.at[kept] & 0xc0) == 0x80)
+    while (kept < name.count && dfs_utf8_continues(name.at[kept]))
         kept--; /* not within a character */
     (void)snprintf(ret_name, DFS_SNAPSHOT_NAME_BYTES_MAX + 1, "%.*s-%" PRIu64, (int)kept, name.at, tick);
     return dfs_text_of(ret_name);

@@ -1,5 +1,7 @@
 #include "sim/job/own_seed.h"
 
+#include "core/base/utf8.h"
+
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -36,7 +38,7 @@ void sim_own_seed_put(struct sim_scenario *scenario, uint64_t seed)
         count--;
     if (count + (size_t)length + 2 > sizeof scenario->description) {
         count = sizeof scenario->description - (size_t)length - 2;
-        while (count > 0 && ((unsigned char)text[count] & 0xc0u) == 0x80) /* do not cut a UTF-8 character */
+        while (count > 0 && dfs_utf8_continues(text[count])) /* do not cut a UTF-8 character */
             count--;
     }
     if (count > 0)

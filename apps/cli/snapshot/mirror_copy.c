@@ -2,6 +2,7 @@
 #include "apps/cli/snapshot/mirror.h"
 #include "apps/lib/lib.h"
 #include "core/base/assert.h"
+#include "core/base/utf8.h"
 #include "core/wire/snapshot.h"
 
 #include <unistd.h>
@@ -139,7 +140,7 @@ static enum dfs_status choose_name(struct mirror *mirror, const struct tree_snap
                                      : snprintf(text, sizeof text, "-%llu%s", (unsigned long long)copy->tick, ending);
         int kept = (int)strnlen(snapshot->name, (size_t)(DFS_SNAPSHOT_NAME_BYTES_MAX - bytes));
 
-        while (kept > 0 && ((unsigned char)snapshot->name[kept] & 0xc0) == 0x80) /* within a UTF-8 character */
+        while (kept > 0 && dfs_utf8_continues(snapshot->name[kept]))
             kept--;
         memcpy(mempcpy(copy->name, snapshot->name, (size_t)kept), text, (size_t)bytes + 1);
         status = mirror->store.ops->find(&mirror->store, copy->name, &tree, text);

@@ -1,6 +1,7 @@
 /* The names that a local mirror gives to what a local file system cannot name. */
 #include "apps/cli/sync/local.h"
 #include "core/base/hash.h"
+#include "core/base/utf8.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -31,7 +32,7 @@ static void print_short(const char *name, char ret_short[NAME_MAX + 1])
 {
     int kept = DFS_TREE_NAME_BYTES;
 
-    while (kept > 0 && ((unsigned char)name[kept] & 0xc0) == 0x80) /* within a UTF-8 character */
+    while (kept > 0 && dfs_utf8_continues(name[kept]))
         kept--;
     (void)snprintf(ret_short, NAME_MAX + 1, "%.*s" DFS_TREE_SHORTENED "%016llx", kept, name,
                    (unsigned long long)dfs_hash64(0, name, strlen(name)));

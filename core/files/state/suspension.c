@@ -1,5 +1,7 @@
 #include "core/files/state/suspension.h"
 
+#include "core/base/utf8.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -17,7 +19,7 @@ void dfs_files_suspension_refuse(struct dfs_files *files, const struct files_nod
     const size_t bytes = node != NULL && !has_path ? strlen(dfs_files_path_said(&files->nodes, node, path)) : 0;
     const char *shown = bytes > PATH_BYTES ? path + bytes - PATH_BYTES : path;
 
-    while (((uint8_t)*shown & 0xC0) == 0x80) /* within a UTF-8 sequence */
+    while (dfs_utf8_continues(*shown))
         shown++;
     suspension->store_to = 0;
     (void)snprintf(suspension->refusal, sizeof suspension->refusal, "%s%.*s%s%s", shown != path ? "..." : "",

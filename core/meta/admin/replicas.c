@@ -1,6 +1,7 @@
 #include "core/meta/admin/replicas.h"
 
 #include "core/base/minmax.h"
+#include "core/base/utf8.h"
 #include "core/meta/copies/disputes.h"
 #include "core/meta/copies/drains.h"
 #include "core/meta/members/duplicate.h"
@@ -56,7 +57,7 @@ static void check_disputes(const struct meta_saying *saying)
     struct dfs_text path = at != NULL ? meta_path_text_in(meta, at, buffer) : dfs_text_of("a cloned file");
     const bool is_cut = path.count > PATH_SHOWN_BYTES;
 
-    while (path.count > PATH_SHOWN_BYTES || (path.at[0] & 0xc0) == 0x80) /* keeps whole characters */
+    while (path.count > PATH_SHOWN_BYTES || dfs_utf8_continues(path.at[0]))
         path = (struct dfs_text){path.at + 1, path.count - 1};
     meta_say(saying, META_CHECK_REPLICAS_DIFFER, NULL, "the replicas of %zu block%s differ, %sin %s%.*s: %s", count,
              count == 1 ? "" : "s", count == 1 ? "" : "for example ", is_cut ? "..." : "", (int)path.count, path.at,

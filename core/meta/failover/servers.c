@@ -3,6 +3,7 @@
 #include "core/base/cursor.h"
 #include "core/base/mem.h"
 #include "core/base/minmax.h"
+#include "core/base/utf8.h"
 #include "core/env/marks.h"
 #include "core/meta/failover/rehearsal.h"
 #include "core/meta/journal/journal.h"
@@ -66,7 +67,7 @@ static void drop_character(struct dfs_text *text)
 {
     do
         text->count--;
-    while (((uint8_t)text->at[text->count] & 0xc0) == 0x80);
+    while (dfs_utf8_continues(text->at[text->count]));
 }
 
 static void tell(struct dfs_meta *meta)

@@ -1,6 +1,7 @@
 #include "core/meta/tree/directory.h"
 
 #include "core/base/minmax.h"
+#include "core/base/utf8.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/tree/object.h"
@@ -81,7 +82,7 @@ static void set_aside(struct dfs_meta *meta, const struct meta_folder *folder)
     struct dfs_text name = {.at = text};
     int cut = path->text_bytes < ASIDE_NAME_BYTES ? path->text_bytes : ASIDE_NAME_BYTES;
 
-    while (cut < path->text_bytes && ((uint8_t)path->text[cut] & 0xc0) == 0x80)
+    while (cut < path->text_bytes && dfs_utf8_continues(path->text[cut]))
         cut--; /* not within a character */
     do {
         name.count =

@@ -1,6 +1,7 @@
 #include "core/meta/tree/usage.h"
 
 #include "core/base/minmax.h"
+#include "core/base/utf8.h"
 #include "core/meta/state/uploads.h"
 
 #include <inttypes.h>
@@ -130,7 +131,7 @@ const char *meta_quota_words(const struct dfs_w_quota *quota, bool of_files, cha
     char sizes[2][META_SIZE_WORDS_BYTES];
     char amounts[64];
 
-    while (skip < name.count && ((uint8_t)name.at[skip] & 0xc0) == 0x80)
+    while (skip < name.count && dfs_utf8_continues(name.at[skip]))
         skip++; /* not within a character */
     if (of_files)
         (void)snprintf(amounts, sizeof amounts, "%" PRIu64 " of %" PRIu64 " files", quota->files, quota->files_max);

@@ -2,6 +2,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/minmax.h"
+#include "core/base/utf8.h"
 
 #include <string.h>
 
@@ -63,14 +64,9 @@ void s3_controls_remove_escaped(char *controls, const char *text)
 
 /* Seeking ---------------------------------------------------------------------------------------------------------- */
 
-static bool is_continuation(char byte)
-{
-    return ((uint8_t)byte & 0xc0) == 0x80;
-}
-
 static size_t character_start(const char *text, size_t index)
 {
-    while (index > 0 && is_continuation(text[index]))
+    while (index > 0 && dfs_utf8_continues(text[index]))
         index--;
     return index;
 }
@@ -97,7 +93,7 @@ static char *stored_at(const struct s3_key_range *range, const struct s3_key_cur
 
 static void skip_character(struct s3_key_cursor *cursor, char *at)
 {
-    while (is_continuation(*++at))
+    while (dfs_utf8_continues(*++at))
         continue;
     *at = '\0';
     cursor->skips_below = true;

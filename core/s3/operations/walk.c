@@ -2,6 +2,7 @@
 
 #include "core/base/hex.h"
 #include "core/base/minmax.h"
+#include "core/base/utf8.h"
 #include "core/s3/operations/page_etags.h"
 
 #include <stdio.h>
@@ -118,7 +119,7 @@ void s3_walk_after(struct s3_walk *walk, const char *directory, const char *name
     const size_t first = strlen(directory);
     size_t count = dfs_min(strlen(name), sizeof walk->after - 1 - first);
 
-    while (count > 0 && ((uint8_t)name[count] & 0xc0) == 0x80) /* not within a character */
+    while (count > 0 && dfs_utf8_continues(name[count]))
         count--;
     memcpy(walk->after, directory, first);
     memcpy(walk->after + first, name, count);
