@@ -12,5 +12,4 @@ dfs_program(dfs-control SOURCES ${sources}
 target_link_libraries(dfs-control PRIVATE dfs_log_etcd dfs_etcd_messages dfs_admin_messages)
 dfs_optimize_less(dfs-control)
 dfs_precompile(dfs-control apps/common/control/local.h)
-target_include_directories(dfs-control SYSTEM PRIVATE ${CURL_INCLUDE_DIRS})
 install(FILES ../packages/dfs-control.service DESTINATION lib/systemd/system COMPONENT dfs-server)

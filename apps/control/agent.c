@@ -84,7 +84,7 @@ static enum dfs_status load(struct agent *agent)
         return status;
     control_cached_hosts(agent->directory, &agent->hosts);
     agent->own = control_find_node(&agent->hosts, &agent->local.node);
-    return etcd_admin_load(&agent->why);
+    return DFS_OK;
 }
 
 /* etcd panics if it starts from a stale copy of its directory. */

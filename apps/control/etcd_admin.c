@@ -31,17 +31,6 @@ struct rpc {
     void *reply;
 };
 
-static struct dfs_curl curl;
-
-enum dfs_status etcd_admin_load(struct dfs_why *ret_why)
-{
-    char words[DFS_WORDS_BYTES_MAX] = "";
-    const enum dfs_status status = dfs_curl_load(&curl, words);
-
-    dfs_why_set(ret_why, "%s", words);
-    return status;
-}
-
 static struct url url_of(const struct control_host *host, enum control_port port)
 {
     const struct dfs_addr addr = control_address(host, port);
@@ -58,12 +47,12 @@ static CURLcode await(CURLM *multi, dfs_duration_ns timeout_ns)
     const dfs_time_ns until = dfs_time_add(dfs_real_mono(), timeout_ns);
     int count;
 
-    while (curl.multi_perform(multi, &count) == CURLM_OK && dfs_real_mono() < until) {
-        const CURLMsg *message = curl.multi_info_read(multi, &count);
+    while (curl_multi_perform(multi, &count) == CURLM_OK && dfs_real_mono() < until) {
+        const CURLMsg *message = curl_multi_info_read(multi, &count);
 
         if (message != NULL)
             return message->data.result;
-        (void)curl.multi_poll(multi, NULL, 0, POLL_MS, NULL);
+        (void)curl_multi_poll(multi, NULL, 0, POLL_MS, NULL);
     }
     return CURLE_OPERATION_TIMEDOUT;
 }
@@ -75,13 +64,13 @@ static enum dfs_status exchange(const struct dfs_etcd_identity *identity, const 
     const struct dfs_etcd_message message = {.method = rpc->method,
                                              .bytes = dfs_alloc_zero(DFS_ETCD_HEAD_BYTES + bytes),
                                              .count = DFS_ETCD_HEAD_BYTES + bytes};
-    CURLM *multi = curl.multi_init();
+    CURLM *multi = curl_multi_init();
     struct dfs_etcd_outcome outcome;
     struct dfs_etcd_call call;
 
     dfs_store_be32(message.bytes + 1, (uint32_t)bytes);
     (void)protobuf_c_message_pack(rpc->request, message.bytes + DFS_ETCD_HEAD_BYTES);
-    dfs_etcd_call_init(&call, &curl);
+    dfs_etcd_call_init(&call);
     dfs_etcd_call_begin(&call, multi, url, identity, &message);
     dfs_etcd_call_end(&call, multi, await(multi, rpc->reply_type != NULL ? OBSERVE_NS : CHANGE_NS), identity, &outcome);
     if (outcome.status != DFS_OK)
@@ -89,7 +78,7 @@ static enum dfs_status exchange(const struct dfs_etcd_identity *identity, const 
     else if (rpc->reply_type != NULL)
         rpc->reply = protobuf_c_message_unpack(rpc->reply_type, NULL, outcome.count, outcome.bytes);
     dfs_etcd_call_close(&call);
-    (void)curl.multi_cleanup(multi);
+    (void)curl_multi_cleanup(multi);
     dfs_free(message.bytes);
     return outcome.status;
 }
@@ -327,12 +316,12 @@ enum dfs_status etcd_admin_change(const struct control_local *local, const struc
 
 void etcd_admin_run_verb(const char *socket, struct dfs_etcd_journal *journal, struct dfs_etcd_verb *verb)
 {
-    CURLM *multi = curl.multi_init();
+    CURLM *multi = curl_multi_init();
     struct dfs_etcd_outcome outcome;
     struct dfs_etcd_call call;
 
-    dfs_etcd_call_init(&call, &curl);
-    (void)curl.easy_setopt(call.easy, CURLOPT_UNIX_SOCKET_PATH, socket);
+    dfs_etcd_call_init(&call);
+    (void)curl_easy_setopt(call.easy, CURLOPT_UNIX_SOCKET_PATH, socket);
     do {
         const struct dfs_etcd_message message = dfs_etcd_verb_ask(verb, journal);
 
@@ -341,5 +330,5 @@ void etcd_admin_run_verb(const char *socket, struct dfs_etcd_journal *journal, s
         dfs_free(message.bytes);
     } while (!dfs_etcd_verb_take(verb, journal, &outcome));
     dfs_etcd_call_close(&call);
-    (void)curl.multi_cleanup(multi);
+    (void)curl_multi_cleanup(multi);
 }

@@ -5,9 +5,6 @@
 #include "apps/common/control/local.h"
 #include "apps/common/control/plan.h"
 
-/* Loads libcurl. Call it before the others, and before a second thread uses them. */
-enum dfs_status etcd_admin_load(struct dfs_why *ret_why);
-
 /* ret_why, which may be NULL, is set if a member does not respond. */
 void etcd_admin_observe(const struct control_local *local, const struct control_hosts *hosts,
                         struct control_members *ret_members, struct dfs_why *ret_why);

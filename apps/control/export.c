@@ -182,9 +182,7 @@ static enum dfs_status export_member(struct job *job)
     dfs_wipe(&root, sizeof root);
     dfs_wipe(&key, sizeof key);
     etcd_process_remove_data(scratch.text);
-    status = etcd_admin_load(job->why);
-    if (status == DFS_OK)
-        status = start_copy(job, scratch.text);
+    status = start_copy(job, scratch.text);
     if (status == DFS_OK)
         status = write_journal(job);
     if (job->etcd != 0 && kill(job->etcd, SIGKILL) == 0)

@@ -12,6 +12,7 @@
 #include "apps/control/export.h"
 #include "apps/options/options.h"
 #include "core/base/mem.h"
+#include "net_real/etcd/call.h"
 
 #include <commit.h>
 #include <errno.h>
@@ -153,5 +154,6 @@ int main(int argc, char **argv)
 {
     dfs_output_begin();
     dfs_program_hide_memory();
+    dfs_etcd_calls_prepare();
     return dfs_output_end(PROGRAM, run(argc, argv));
 }

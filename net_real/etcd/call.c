@@ -93,29 +93,36 @@ static size_t on_header(char *line, size_t size, size_t count, void *ctx)
 
 /* Begin ----------------------------------------------------------------------------------------------------------------- */
 
-void dfs_etcd_call_init(struct dfs_etcd_call *call, const struct dfs_curl *curl)
+void dfs_etcd_calls_prepare(void)
 {
-    *call = (struct dfs_etcd_call){.curl = curl, .easy = curl->easy_init()};
+    const CURLcode code = curl_global_init(CURL_GLOBAL_DEFAULT);
+
+    DFS_ASSERT(code == CURLE_OK);
+}
+
+void dfs_etcd_call_init(struct dfs_etcd_call *call)
+{
+    *call = (struct dfs_etcd_call){.easy = curl_easy_init()};
     DFS_ASSERT(call->easy != NULL);
-    call->headers = curl->slist_append(NULL, "Content-Type: application/grpc");
-    call->headers = curl->slist_append(call->headers, "TE: trailers");
-    call->headers = curl->slist_append(call->headers, "Expect:");
+    call->headers = curl_slist_append(NULL, "Content-Type: application/grpc");
+    call->headers = curl_slist_append(call->headers, "TE: trailers");
+    call->headers = curl_slist_append(call->headers, "Expect:");
     /* Only journal_ca is trusted. libcurl would add the CAs of the system. */
-    (void)curl->easy_setopt(call->easy, CURLOPT_CAINFO, NULL);
-    (void)curl->easy_setopt(call->easy, CURLOPT_CAPATH, NULL);
-    (void)curl->easy_setopt(call->easy, CURLOPT_PRIVATE, call);
-    (void)curl->easy_setopt(call->easy, CURLOPT_ERRORBUFFER, call->curl_words);
-    (void)curl->easy_setopt(call->easy, CURLOPT_NOSIGNAL, 1L);
-    (void)curl->easy_setopt(call->easy, CURLOPT_QUICK_EXIT,
-                            1L);                            /* do not wait for a name server when a call is given up */
-    (void)curl->easy_setopt(call->easy, CURLOPT_PROXY, ""); /* also none of the environment */
-    (void)curl->easy_setopt(call->easy, CURLOPT_UPLOAD_BUFFERSIZE, (long)DFS_ETCD_UPLOAD_BYTES);
-    (void)curl->easy_setopt(call->easy, CURLOPT_READFUNCTION, on_send);
-    (void)curl->easy_setopt(call->easy, CURLOPT_READDATA, call);
-    (void)curl->easy_setopt(call->easy, CURLOPT_WRITEFUNCTION, on_body);
-    (void)curl->easy_setopt(call->easy, CURLOPT_WRITEDATA, call);
-    (void)curl->easy_setopt(call->easy, CURLOPT_HEADERFUNCTION, on_header);
-    (void)curl->easy_setopt(call->easy, CURLOPT_HEADERDATA, call);
+    (void)curl_easy_setopt(call->easy, CURLOPT_CAINFO, NULL);
+    (void)curl_easy_setopt(call->easy, CURLOPT_CAPATH, NULL);
+    (void)curl_easy_setopt(call->easy, CURLOPT_PRIVATE, call);
+    (void)curl_easy_setopt(call->easy, CURLOPT_ERRORBUFFER, call->curl_words);
+    (void)curl_easy_setopt(call->easy, CURLOPT_NOSIGNAL, 1L);
+    (void)curl_easy_setopt(call->easy, CURLOPT_QUICK_EXIT,
+                           1L);                            /* do not wait for a name server when a call is given up */
+    (void)curl_easy_setopt(call->easy, CURLOPT_PROXY, ""); /* also none of the environment */
+    (void)curl_easy_setopt(call->easy, CURLOPT_UPLOAD_BUFFERSIZE, (long)DFS_ETCD_UPLOAD_BYTES);
+    (void)curl_easy_setopt(call->easy, CURLOPT_READFUNCTION, on_send);
+    (void)curl_easy_setopt(call->easy, CURLOPT_READDATA, call);
+    (void)curl_easy_setopt(call->easy, CURLOPT_WRITEFUNCTION, on_body);
+    (void)curl_easy_setopt(call->easy, CURLOPT_WRITEDATA, call);
+    (void)curl_easy_setopt(call->easy, CURLOPT_HEADERFUNCTION, on_header);
+    (void)curl_easy_setopt(call->easy, CURLOPT_HEADERDATA, call);
 }
 
 void dfs_etcd_call_close(struct dfs_etcd_call *call)
@@ -123,8 +130,8 @@ void dfs_etcd_call_close(struct dfs_etcd_call *call)
     if (call->easy == NULL)
         return;
     DFS_ASSERT(!call->running);
-    call->curl->easy_cleanup(call->easy);
-    call->curl->slist_free_all(call->headers);
+    curl_easy_cleanup(call->easy);
+    curl_slist_free_all(call->headers);
     dfs_free(call->answer);
     *call = (struct dfs_etcd_call){0};
 }
@@ -141,41 +148,37 @@ static void set_identity(const struct dfs_etcd_call *call, const struct dfs_etcd
     struct curl_blob certificate = blob_of(identity->certificate);
     struct curl_blob key = blob_of(identity->key);
 
-    (void)call->curl->easy_setopt(call->easy, CURLOPT_CAINFO_BLOB, &ca);
-    (void)call->curl->easy_setopt(call->easy, CURLOPT_SSLCERT_BLOB, &certificate);
-    (void)call->curl->easy_setopt(call->easy, CURLOPT_SSLKEY_BLOB, &key);
+    (void)curl_easy_setopt(call->easy, CURLOPT_CAINFO_BLOB, &ca);
+    (void)curl_easy_setopt(call->easy, CURLOPT_SSLCERT_BLOB, &certificate);
+    (void)curl_easy_setopt(call->easy, CURLOPT_SSLKEY_BLOB, &key);
 }
 
 static void set_grpc(const struct dfs_etcd_call *call, bool is_plain)
 {
-    const struct dfs_curl *curl = call->curl;
-    const bool is_single = is_plain && curl->version_info(CURLVERSION_NOW)->version_num < CURL_KEEPS_PLAIN_HTTP2;
+    const bool is_single = is_plain && curl_version_info(CURLVERSION_NOW)->version_num < CURL_KEEPS_PLAIN_HTTP2;
 
-    (void)curl->easy_setopt(call->easy, CURLOPT_POST, 1L);
-    (void)curl->easy_setopt(call->easy, CURLOPT_HTTPHEADER, call->headers);
-    (void)curl->easy_setopt(call->easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)call->request->count);
-    (void)curl->easy_setopt(call->easy, CURLOPT_HTTP_VERSION,
-                            is_plain ? (long)CURL_HTTP_VERSION_2_PRIOR_KNOWLEDGE : (long)CURL_HTTP_VERSION_2TLS);
-    (void)curl->easy_setopt(call->easy, CURLOPT_FRESH_CONNECT, 0L);
-    (void)curl->easy_setopt(call->easy, CURLOPT_FORBID_REUSE, is_single ? 1L : 0L);
+    (void)curl_easy_setopt(call->easy, CURLOPT_POST, 1L);
+    (void)curl_easy_setopt(call->easy, CURLOPT_HTTPHEADER, call->headers);
+    (void)curl_easy_setopt(call->easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)call->request->count);
+    (void)curl_easy_setopt(call->easy, CURLOPT_HTTP_VERSION,
+                           is_plain ? (long)CURL_HTTP_VERSION_2_PRIOR_KNOWLEDGE : (long)CURL_HTTP_VERSION_2TLS);
+    (void)curl_easy_setopt(call->easy, CURLOPT_FRESH_CONNECT, 0L);
+    (void)curl_easy_setopt(call->easy, CURLOPT_FORBID_REUSE, is_single ? 1L : 0L);
 }
 
 /* etcd may take every connection of HTTP/2 for gRPC, so a page needs one of its own. */
 static void set_page(const struct dfs_etcd_call *call)
 {
-    const struct dfs_curl *curl = call->curl;
-
-    (void)curl->easy_setopt(call->easy, CURLOPT_HTTPGET, 1L);
-    (void)curl->easy_setopt(call->easy, CURLOPT_HTTPHEADER, NULL);
-    (void)curl->easy_setopt(call->easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
-    (void)curl->easy_setopt(call->easy, CURLOPT_FRESH_CONNECT, 1L);
-    (void)curl->easy_setopt(call->easy, CURLOPT_FORBID_REUSE, 1L);
+    (void)curl_easy_setopt(call->easy, CURLOPT_HTTPGET, 1L);
+    (void)curl_easy_setopt(call->easy, CURLOPT_HTTPHEADER, NULL);
+    (void)curl_easy_setopt(call->easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+    (void)curl_easy_setopt(call->easy, CURLOPT_FRESH_CONNECT, 1L);
+    (void)curl_easy_setopt(call->easy, CURLOPT_FORBID_REUSE, 1L);
 }
 
 void dfs_etcd_call_begin(struct dfs_etcd_call *call, CURLM *multi, const char *server,
                          const struct dfs_etcd_identity *identity, const struct dfs_etcd_message *request)
 {
-    const struct dfs_curl *curl = call->curl;
     const bool is_plain = strncmp(server, "http://", 7) == 0;
     char url[DFS_ETCD_URL_BYTES];
     CURLMcode code;
@@ -190,14 +193,14 @@ void dfs_etcd_call_begin(struct dfs_etcd_call *call, CURLM *multi, const char *s
     call->grpc_status = -1;
     call->grpc_words[0] = call->curl_words[0] = '\0';
     (void)snprintf(url, sizeof url, "%s/%s", server, request->method);
-    (void)curl->easy_setopt(call->easy, CURLOPT_URL, url);
+    (void)curl_easy_setopt(call->easy, CURLOPT_URL, url);
     if (request->bytes != NULL)
         set_grpc(call, is_plain);
     else
         set_page(call);
     if (!is_plain)
         set_identity(call, identity);
-    code = curl->multi_add_handle(multi, call->easy);
+    code = curl_multi_add_handle(multi, call->easy);
     DFS_ASSERT(code == CURLM_OK);
 }
 
@@ -238,7 +241,7 @@ static void explain_answer(const struct dfs_etcd_call *call, const struct dfs_et
 
 static void explain_silence(const struct dfs_etcd_call *call, CURLcode code, struct dfs_etcd_outcome *outcome)
 {
-    const char *said = call->curl_words[0] != '\0' ? call->curl_words : call->curl->easy_strerror(code);
+    const char *said = call->curl_words[0] != '\0' ? call->curl_words : curl_easy_strerror(code);
 
     outcome->status = DFS_UNAVAILABLE;
     outcome->not_sent = call->sent < call->request->count && code != CURLE_OPERATION_TIMEDOUT;
@@ -257,9 +260,9 @@ void dfs_etcd_call_end(struct dfs_etcd_call *call, CURLM *multi, CURLcode code,
     DFS_ASSERT(call->running);
     if (code ==
         CURLE_OPERATION_TIMEDOUT) /* whoever is silent now may be silent for long: never use this connection again */
-        (void)call->curl->easy_setopt(call->easy, CURLOPT_FORBID_REUSE, 1L);
-    (void)call->curl->easy_getinfo(call->easy, CURLINFO_RESPONSE_CODE, &http);
-    (void)call->curl->multi_remove_handle(multi, call->easy);
+        (void)curl_easy_setopt(call->easy, CURLOPT_FORBID_REUSE, 1L);
+    (void)curl_easy_getinfo(call->easy, CURLINFO_RESPONSE_CODE, &http);
+    (void)curl_multi_remove_handle(multi, call->easy);
     call->running = false;
     *ret_outcome = (struct dfs_etcd_outcome){.status = DFS_OK};
     if (code == CURLE_OK && http == 200 && call->request->bytes == NULL) {

@@ -9,10 +9,12 @@
 #ifndef DFS_NET_REAL_ETCD_CALL_H
 #define DFS_NET_REAL_ETCD_CALL_H
 
+#include "core/base/limits.h"
+#include "core/base/status.h"
 #include "core/base/time.h"
-#include "net_real/etcd/curl_table.h"
 #include "net_real/etcd/identity.h"
 
+#include <curl/curl.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -28,7 +30,6 @@ struct dfs_etcd_message {
 };
 
 struct dfs_etcd_call {
-    const struct dfs_curl *curl;
     CURL *easy;
     struct curl_slist *headers;
     bool running;
@@ -55,7 +56,10 @@ struct dfs_etcd_outcome {
     char words[DFS_WORDS_BYTES_MAX]; /* not OK */
 };
 
-void dfs_etcd_call_init(struct dfs_etcd_call *call, const struct dfs_curl *curl);
+/* Initializes libcurl. Call it before any other function of it, and before a second thread uses one. */
+void dfs_etcd_calls_prepare(void);
+
+void dfs_etcd_call_init(struct dfs_etcd_call *call);
 void dfs_etcd_call_close(struct dfs_etcd_call *call);
 
 /* `server`, `identity` (NULL: plain HTTP) and `request` must live until the end. */

@@ -47,7 +47,6 @@ struct check {
 
 struct log {
     struct dfs_log_start start;
-    struct dfs_curl curl;
     bool uses_tls;
     uv_async_t wake; /* wakes the loop for answers */
     pthread_t thread;
@@ -127,7 +126,7 @@ static void begin_checks(struct log *log)
         if (!dfs_etcd_endpoint_is_due(endpoint, now))
             continue;
         if (log->checks[i].call.easy == NULL)
-            dfs_etcd_call_init(&log->checks[i].call, &log->curl);
+            dfs_etcd_call_init(&log->checks[i].call);
         dfs_etcd_member_begin(&endpoint->member, endpoint->url, now);
         begin_check(log, i);
         log->checks_running++;
@@ -354,18 +353,18 @@ static void *thread_main(void *argument)
 
         for (int kind = 0; kind < KIND_COUNT; kind++)
             begin_next(log, &log->lanes[kind]);
-        (void)log->curl.multi_perform(log->multi, &count);
-        while ((message = log->curl.multi_info_read(log->multi, &count)) != NULL) {
+        (void)curl_multi_perform(log->multi, &count);
+        while ((message = curl_multi_info_read(log->multi, &count)) != NULL) {
             struct dfs_etcd_call *call;
             const CURLcode code = message->data.result;
 
-            (void)log->curl.easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &call);
+            (void)curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &call);
             end_any(log, call, code);
         }
         now = dfs_os_mono();
         next = end_silent(log, now);
-        (void)log->curl.multi_poll(log->multi, NULL, 0,
-                                   next == DFS_NEVER ? 60000 : (int)((next - now) / DFS_MILLISECONDS) + 1, NULL);
+        (void)curl_multi_poll(log->multi, NULL, 0,
+                              next == DFS_NEVER ? 60000 : (int)((next - now) / DFS_MILLISECONDS) + 1, NULL);
     }
     return NULL;
 }
@@ -405,7 +404,7 @@ static void submit(void *ctx, const struct dfs_log_op *op)
     pthread_mutex_lock(&log->mutex);
     dfs_list_push(&log->submitted, &verb->link);
     pthread_mutex_unlock(&log->mutex);
-    (void)log->curl.multi_wakeup(log->multi);
+    (void)curl_multi_wakeup(log->multi);
 }
 
 static void drop(void *ctx)
@@ -414,7 +413,7 @@ static void drop(void *ctx)
 
     pthread_mutex_lock(&log->mutex);
     log->dropping = true;
-    (void)log->curl.multi_wakeup(log->multi);
+    (void)curl_multi_wakeup(log->multi);
     while (log->dropping)
         pthread_cond_wait(&log->dropped, &log->mutex);
     free_verbs(&log->finished);
@@ -447,7 +446,7 @@ static enum dfs_status reload(void *ctx, char ret_words[DFS_WORDS_BYTES_MAX])
     log->identity_next = next;
     pthread_mutex_unlock(&log->mutex);
     free_identity(unused);
-    (void)log->curl.multi_wakeup(log->multi);
+    (void)curl_multi_wakeup(log->multi);
     return DFS_OK;
 }
 
@@ -470,7 +469,7 @@ static void close_all(struct log *log)
         dfs_etcd_call_close(&log->checks[i].call);
     }
     dfs_etcd_membership_close(&log->membership);
-    (void)log->curl.multi_cleanup(log->multi);
+    (void)curl_multi_cleanup(log->multi);
     free_identity(log->identity);
     free_identity(log->identity_next);
     pthread_cond_destroy(&log->dropped);
@@ -486,7 +485,7 @@ static void close_log(void *ctx)
     pthread_mutex_lock(&log->mutex);
     log->ending = true;
     pthread_mutex_unlock(&log->mutex);
-    (void)log->curl.multi_wakeup(log->multi);
+    (void)curl_multi_wakeup(log->multi);
     pthread_join(log->thread, NULL);
     close_all(log);
 }
@@ -504,8 +503,6 @@ static enum dfs_status open_log(const struct dfs_log_start *start, char ret_word
     log->start = *start;
     for (unsigned i = 0; i < servers.count; i++)
         log->uses_tls |= strncmp(servers.urls[i], "https://", 8) == 0;
-    if (status == DFS_OK)
-        status = dfs_curl_load(&log->curl, ret_words);
     if (status == DFS_OK && log->uses_tls) {
         log->identity = new_identity(start, ret_words);
         status = log->identity != NULL ? DFS_OK : DFS_BAD_CONFIG;
@@ -521,13 +518,14 @@ static enum dfs_status open_log(const struct dfs_log_start *start, char ret_word
     dfs_list_init(&log->finished);
     pthread_mutex_init(&log->mutex, NULL);
     pthread_cond_init(&log->dropped, NULL);
-    log->multi = log->curl.multi_init();
+    dfs_etcd_calls_prepare();
+    log->multi = curl_multi_init();
     DFS_ASSERT(log->multi != NULL);
     /* One request at a time on each connection: those on a shared one would wait for each other. */
-    (void)log->curl.multi_setopt(log->multi, CURLMOPT_PIPELINING, (long)CURLPIPE_NOTHING);
+    (void)curl_multi_setopt(log->multi, CURLMOPT_PIPELINING, (long)CURLPIPE_NOTHING);
     for (int kind = 0; kind < KIND_COUNT; kind++) {
         dfs_list_init(&log->lanes[kind].queue);
-        dfs_etcd_call_init(&log->lanes[kind].call, &log->curl);
+        dfs_etcd_call_init(&log->lanes[kind].call);
     }
     rc = uv_async_init(start->loop, &log->wake, on_wake);
     DFS_ASSERT(rc == 0);
