@@ -150,7 +150,7 @@ FAMILIES = (
 # Headers of libraries and of the system that only some files may include.
 ONLY = {
     "jwt.h": ("core/auth/jws_libjwt?.c",),
-    "jansson.h": ("core/conf/*", "core/auth/token_jwt.c", "apps/*", "sim/*", "tests/*"),
+    "jansson.h": ("core/conf/*", "core/auth/token_jwt.c", "core/auth/json_line.h", "apps/*", "sim/*", "tests/*"),
     "expat.h": ("core/s3/format/xml.c",),
     "uv.h": ("net_real/*", "apps/*", "tests/*"),
     "microhttpd.h": ("apps/*",),

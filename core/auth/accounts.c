@@ -4,6 +4,7 @@
 #include "core/auth/token.h"
 #include "core/base/assert.h"
 #include "core/base/cursor.h"
+#include "core/base/hex.h"
 #include "core/base/mac.h"
 #include "core/base/mem.h"
 
@@ -385,139 +386,120 @@ static const char *const key_members[DFS_ACCESS_KEYS_MAX][KEY_PARTS] = {
     {"access_id_4", "access_secret_4", "access_gateway_4"},
 };
 
+static void set(json_t *line, const char *key, json_t *take_value)
+{
+    const int result = json_object_set_new(line, key, take_value);
+
+    DFS_ASSERT(result == 0); /* all texts of an account are UTF-8 */
+}
+
+static json_t *line_of(const struct dfs_account *account)
+{
+    char salt[2 * DFS_SALT_BYTES + 1];
+    char hash[2 * DFS_SCRYPT_BYTES + 1];
+
+    dfs_hex_encode(account->salt, DFS_SALT_BYTES, salt);
+    dfs_hex_encode(account->hash, DFS_SCRYPT_BYTES, hash);
+    json_t *line = json_pack("{s:s, s:s, s:o, s:i, s:i, s:s, s:s, s:o}", "user", account->user, "scope", account->scope,
+                             "n", dfs_line_number(account->scrypt_n), "r", DFS_SCRYPT_R, "p", DFS_SCRYPT_P, "salt",
+                             salt, "hash", hash, "since", dfs_line_number(account->since_s));
+
+    dfs_wipe(hash, sizeof hash);
+    if (account->expires_s != 0)
+        set(line, "expires", dfs_line_number(account->expires_s));
+    if (account->former_id != 0)
+        set(line, "id", dfs_line_number(account->former_id));
+    set(line, "disabled", json_boolean(account->disabled));
+    if (account->root != nullptr)
+        set(line, "s3_root", json_string(account->root));
+    for (size_t k = 0; k < account->access_count; k++) {
+        set(line, key_members[k][KEY_ID], json_string(account->access[k].id));
+        set(line, key_members[k][KEY_SECRET], json_string(account->access[k].secret));
+        set(line, key_members[k][KEY_GATEWAY], json_string(account->access[k].gateway));
+    }
+    return line;
+}
+
 void dfs_accounts_write(const struct dfs_accounts *accounts, struct dfs_lines *lines)
 {
-    for (size_t i = 0; i < accounts->count; i++) {
-        const struct dfs_account *account = &accounts->all[i];
-
-        dfs_line_begin(lines);
-        dfs_line_text(lines, "user", account->user);
-        dfs_line_text(lines, "scope", account->scope);
-        dfs_line_number(lines, "n", account->scrypt_n);
-        dfs_line_number(lines, "r", DFS_SCRYPT_R);
-        dfs_line_number(lines, "p", DFS_SCRYPT_P);
-        dfs_line_hex(lines, "salt", account->salt, DFS_SALT_BYTES);
-        dfs_line_hex(lines, "hash", account->hash, DFS_SCRYPT_BYTES);
-        dfs_line_number(lines, "since", account->since_s);
-        if (account->expires_s != 0)
-            dfs_line_number(lines, "expires", account->expires_s);
-        if (account->former_id != 0)
-            dfs_line_number(lines, "id", account->former_id);
-        dfs_line_bool(lines, "disabled", account->disabled);
-        if (account->root != NULL)
-            dfs_line_text(lines, "s3_root", account->root);
-        for (size_t k = 0; k < account->access_count; k++) {
-            dfs_line_text(lines, key_members[k][KEY_ID], account->access[k].id);
-            dfs_line_text(lines, key_members[k][KEY_SECRET], account->access[k].secret);
-            dfs_line_text(lines, key_members[k][KEY_GATEWAY], account->access[k].gateway);
-        }
-        dfs_line_end(lines);
-    }
+    for (size_t i = 0; i < accounts->count; i++)
+        dfs_lines_add_object(lines, line_of(&accounts->all[i]));
 }
 
-/* Members of a line that were found. */
-enum { HAS_USER = 1, HAS_SCOPE = 2, HAS_N = 4, HAS_SALT = 8, HAS_HASH = 16, HAS_R = 32, HAS_P = 64, HAS_ALL = 127 };
-
-/* These point into the line. NULL: the member is missing. */
-struct line_texts {
-    const char *scope;
-    const char *root;
-    const char *keys[DFS_ACCESS_KEYS_MAX][KEY_PARTS];
-};
-
-static void read_s3_member(const struct dfs_member *member, struct line_texts *texts)
+static bool is_user(const char *name)
 {
-    if (strcmp(member->key, "s3_root") == 0 && dfs_gateway_root_is_valid(member->text))
-        texts->root = member->text;
-    for (size_t k = 0; k < DFS_ACCESS_KEYS_MAX; k++)
-        for (size_t part = 0; part < KEY_PARTS; part++)
-            if (strcmp(member->key, key_members[k][part]) == 0)
-                texts->keys[k][part] = member->text;
+    return name != nullptr && dfs_user_is_valid(name, strlen(name));
 }
 
-/* An incomplete or invalid key is ignored, like any other member that this version does not understand. */
-static void copy_texts(const struct line_texts *texts, struct dfs_account *account)
+static bool read_bytes(const json_t *line, const char *key, size_t count, uint8_t *ret_bytes)
 {
-    account->scope = copy_text(texts->scope);
-    account->root = texts->root != NULL ? copy_text(texts->root) : NULL;
+    const char *digits = dfs_line_get_text(line, key);
+
+    return digits != nullptr && strlen(digits) == 2 * count && dfs_hex_decode(digits, count, ret_bytes);
+}
+
+static bool read_password(const json_t *line, struct dfs_account *account)
+{
+    const bool has_our_costs =
+        dfs_line_get_number(line, "r") == DFS_SCRYPT_R && dfs_line_get_number(line, "p") == DFS_SCRYPT_P;
+
+    account->scrypt_n = dfs_line_get_number(line, "n");
+    return has_our_costs && scrypt_n_is_valid(account->scrypt_n) &&
+           read_bytes(line, "salt", DFS_SALT_BYTES, account->salt) &&
+           read_bytes(line, "hash", DFS_SCRYPT_BYTES, account->hash);
+}
+
+/* An invalid root or key is ignored, like any other member that this version does not understand. */
+static void read_s3_members(const json_t *line, struct dfs_account *account)
+{
+    const char *root = dfs_line_get_text(line, "s3_root");
+
+    if (root != nullptr && dfs_gateway_root_is_valid(root))
+        account->root = copy_text(root);
     for (size_t k = 0; k < DFS_ACCESS_KEYS_MAX; k++) {
-        const char *id = texts->keys[k][KEY_ID];
-        const char *secret = texts->keys[k][KEY_SECRET];
-        const char *gateway = texts->keys[k][KEY_GATEWAY];
+        const char *id = dfs_line_get_text(line, key_members[k][KEY_ID]);
+        const char *secret = dfs_line_get_text(line, key_members[k][KEY_SECRET]);
+        const char *gateway = dfs_line_get_text(line, key_members[k][KEY_GATEWAY]);
 
-        if (id != NULL && dfs_access_id_is_valid(id) && secret != NULL && dfs_access_secret_is_valid(secret) &&
-            gateway != NULL && dfs_user_is_valid(gateway, strlen(gateway)))
+        if (id == nullptr || secret == nullptr)
+            continue;
+        if (dfs_access_id_is_valid(id) && dfs_access_secret_is_valid(secret) && is_user(gateway))
             add_key(account, id, secret, gateway);
     }
 }
 
-static bool read_account(char *line, struct dfs_account *ret_account, struct line_texts *texts)
+/* Appends the account of this line, which may be nullptr. The lines must be sorted by name. */
+static bool read_account(const json_t *line, struct dfs_accounts *accounts)
 {
-    struct dfs_account account = {0};
-    struct dfs_member member;
-    unsigned has = 0;
-    int more;
+    const char *user = dfs_line_get_text(line, "user");
+    const char *scope = dfs_line_get_text(line, "scope");
+    struct dfs_account account = {.since_s = dfs_line_get_number(line, "since"),
+                                  .expires_s = dfs_line_get_number(line, "expires"),
+                                  .former_id = dfs_line_get_number(line, "id"),
+                                  .disabled = dfs_line_get_bool(line, "disabled")};
 
-    while ((more = dfs_line_member(&line, &member)) == 1) {
-        const bool text = member.kind == DFS_MEMBER_TEXT;
-        const bool number = member.kind == DFS_MEMBER_NUMBER;
-
-        if (strcmp(member.key, "user") == 0 && text && dfs_user_is_valid(member.text, strlen(member.text))) {
-            memcpy(account.user, member.text, strlen(member.text) + 1);
-            has |= HAS_USER;
-        } else if (strcmp(member.key, "scope") == 0 && text && dfs_scope_is_valid(member.text, NULL)) {
-            texts->scope = member.text;
-            has |= HAS_SCOPE;
-        } else if (strcmp(member.key, "n") == 0 && number && scrypt_n_is_valid(member.number)) {
-            account.scrypt_n = member.number;
-            has |= HAS_N;
-        } else if (strcmp(member.key, "r") == 0 && number && member.number == DFS_SCRYPT_R) {
-            has |= HAS_R;
-        } else if (strcmp(member.key, "p") == 0 && number && member.number == DFS_SCRYPT_P) {
-            has |= HAS_P;
-        } else if (strcmp(member.key, "salt") == 0 && text &&
-                   dfs_auth_hex_parse(member.text, account.salt, DFS_SALT_BYTES)) {
-            has |= HAS_SALT;
-        } else if (strcmp(member.key, "hash") == 0 && text &&
-                   dfs_auth_hex_parse(member.text, account.hash, DFS_SCRYPT_BYTES)) {
-            has |= HAS_HASH;
-        } else if (strcmp(member.key, "since") == 0 && number) {
-            account.since_s = member.number;
-        } else if (strcmp(member.key, "expires") == 0 && number) {
-            account.expires_s = member.number;
-        } else if (strcmp(member.key, "id") == 0 && number) {
-            account.former_id = member.number;
-        } else if (strcmp(member.key, "disabled") == 0 && member.kind == DFS_MEMBER_BOOL) {
-            account.disabled = member.truth;
-        } else if (text) {
-            read_s3_member(&member, texts);
-        }
-    }
-    *ret_account = account;
-    return more == 0 && has == HAS_ALL;
+    if (!is_user(user) || scope == nullptr || !dfs_scope_is_valid(scope, nullptr) || !read_password(line, &account))
+        return false;
+    if (accounts->count > 0 && strcmp(accounts->all[accounts->count - 1].user, user) >= 0)
+        return false;
+    memcpy(account.user, user, strlen(user) + 1);
+    account.scope = copy_text(scope);
+    read_s3_members(line, &account);
+    insert_at(accounts, accounts->count, &account);
+    return true;
 }
 
-enum dfs_status dfs_accounts_read(char *text, size_t count, struct dfs_accounts *ret_accounts)
+enum dfs_status dfs_accounts_read(const char *text, size_t count, struct dfs_accounts *ret_accounts)
 {
-    struct dfs_accounts accounts = {0};
-    char *at = text;
-    char *line;
+    struct dfs_accounts accounts = {};
 
-    while ((line = dfs_lines_next(&at, text + count)) != NULL) {
-        struct dfs_account account;
-        struct line_texts texts = {0};
+    for (const char *at = text; count > 0 && at < text + count;) {
+        json_auto_t *line = dfs_lines_parse(&at, text + count);
 
-        if (accounts.count >= DFS_ACCOUNTS_MAX || !read_account(line, &account, &texts) ||
-            (accounts.count > 0 && strcmp(accounts.all[accounts.count - 1].user, account.user) >= 0)) {
+        if (accounts.count == DFS_ACCOUNTS_MAX || !read_account(line, &accounts)) {
             dfs_accounts_close(&accounts);
             return DFS_BAD_CONFIG;
         }
-        copy_texts(&texts, &account);
-        insert_at(&accounts, accounts.count, &account);
-    }
-    if (at != text + count) {
-        dfs_accounts_close(&accounts);
-        return DFS_BAD_CONFIG;
     }
     *ret_accounts = accounts;
     return DFS_OK;

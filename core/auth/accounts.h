@@ -106,8 +106,8 @@ void dfs_accounts_expire(struct dfs_accounts *accounts, const char *user, uint64
 
 void dfs_accounts_write(const struct dfs_accounts *accounts, struct dfs_lines *lines);
 
-/* Reads all lines of `text`, which is overwritten. BAD_CONFIG: a line is no account, or the users are not in ascending order; *ret_accounts is untouched. */
-enum dfs_status dfs_accounts_read(char *text, size_t count, struct dfs_accounts *ret_accounts);
+/* BAD_CONFIG: a line is no account, or the users are not in ascending order; *ret_accounts is untouched. */
+enum dfs_status dfs_accounts_read(const char *text, size_t count, struct dfs_accounts *ret_accounts);
 
 /* The length of the UTF-8 byte order mark with which an editor has begun the password, or 0. */
 size_t dfs_password_mark_bytes(const char *password, size_t password_bytes);

@@ -205,15 +205,12 @@ static bool knows_a_key(const struct dfs_auth_follow *follow)
     const struct dfs_signing_keys *own = &follow->registry->keys;
     const struct dfs_lines *text = &follow->parts[DFS_AUTH_KEYS].text;
     struct dfs_signing_keys keys = {.count = 0};
-    struct dfs_lines copy = {0}; /* is overwritten */
     bool found = false;
 
-    dfs_lines_add(&copy, text->text, text->count);
-    if (dfs_signing_keys_read(copy.text, copy.count, &keys) == DFS_OK)
+    if (dfs_signing_keys_read(text->text, text->count, &keys) == DFS_OK)
         for (size_t i = 0; i < keys.count * own->count; i++)
             found = found || strcmp(keys.all[i / own->count].kid, own->all[i % own->count].kid) == 0;
     dfs_signing_keys_close(&keys);
-    dfs_lines_close(&copy);
     return found;
 }
 

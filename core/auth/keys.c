@@ -175,60 +175,49 @@ const struct dfs_signing_key *dfs_signing_keys_signer(const struct dfs_signing_k
 void dfs_signing_keys_write(const struct dfs_signing_keys *keys, struct dfs_lines *lines)
 {
     for (size_t i = 0; i < keys->count; i++) {
-        dfs_line_begin(lines);
-        dfs_line_text(lines, "kid", keys->all[i].kid);
-        dfs_line_text(lines, "pem", keys->all[i].private_pem);
-        dfs_line_number(lines, "created", keys->all[i].created_s);
-        dfs_line_number(lines, "retired", keys->all[i].retired_s);
-        dfs_line_end(lines);
+        const struct dfs_signing_key *key = &keys->all[i];
+
+        dfs_lines_add_object(lines,
+                             json_pack("{s:s, s:s, s:o, s:o}", "kid", key->kid, "pem", key->private_pem, "created",
+                                       dfs_line_number(key->created_s), "retired", dfs_line_number(key->retired_s)));
     }
 }
 
-static bool read_key(char *line, struct dfs_signing_key *ret_key)
+static bool has_length(const char *text, size_t bytes_max)
 {
-    struct dfs_signing_key key = {0};
-    const char *pem = NULL;
-    struct dfs_member member;
-    int more;
+    return text != nullptr && text[0] != '\0' && strlen(text) <= bytes_max;
+}
 
-    while ((more = dfs_line_member(&line, &member)) == 1) {
-        const size_t count = member.kind == DFS_MEMBER_TEXT ? strlen(member.text) : 0;
+/* `line` may be nullptr. */
+static bool read_key(const json_t *line, struct dfs_signing_key *ret_key)
+{
+    const char *kid = dfs_line_get_text(line, "kid");
+    const char *pem = dfs_line_get_text(line, "pem");
+    struct dfs_signing_key key = {.created_s = dfs_line_get_number(line, "created"),
+                                  .retired_s = dfs_line_get_number(line, "retired")};
 
-        if (strcmp(member.key, "kid") == 0 && count > 0 && count <= DFS_KID_BYTES_MAX)
-            memcpy(key.kid, member.text, count + 1);
-        else if (strcmp(member.key, "pem") == 0 && count > 0 && count <= PRIVATE_PEM_BYTES_MAX)
-            pem = member.text;
-        else if (strcmp(member.key, "created") == 0 && member.kind == DFS_MEMBER_NUMBER)
-            key.created_s = member.number;
-        else if (strcmp(member.key, "retired") == 0 && member.kind == DFS_MEMBER_NUMBER)
-            key.retired_s = member.number;
-    }
-    if (more != 0 || key.kid[0] == '\0' || pem == NULL)
+    if (!has_length(kid, DFS_KID_BYTES_MAX) || !has_length(pem, PRIVATE_PEM_BYTES_MAX))
         return false;
     key.public_pem = derive_public(pem);
-    if (key.public_pem == NULL)
+    if (key.public_pem == nullptr)
         return false;
+    memcpy(key.kid, kid, strlen(kid) + 1);
     key.private_pem = copy_text(pem);
     *ret_key = key;
     return true;
 }
 
-enum dfs_status dfs_signing_keys_read(char *text, size_t count, struct dfs_signing_keys *ret_keys)
+enum dfs_status dfs_signing_keys_read(const char *text, size_t count, struct dfs_signing_keys *ret_keys)
 {
-    struct dfs_signing_keys keys = {0};
-    char *at = text;
-    char *line;
+    struct dfs_signing_keys keys = {};
 
-    while ((line = dfs_lines_next(&at, text + count)) != NULL) {
+    for (const char *at = text; count > 0 && at < text + count; keys.count++) {
+        json_auto_t *line = dfs_lines_parse(&at, text + count);
+
         if (keys.count == DFS_TOKEN_KEYS_MAX || !read_key(line, &keys.all[keys.count])) {
             dfs_signing_keys_close(&keys);
             return DFS_BAD_CONFIG;
         }
-        keys.count++;
-    }
-    if (at != text + count) {
-        dfs_signing_keys_close(&keys);
-        return DFS_BAD_CONFIG;
     }
     *ret_keys = keys;
     return DFS_OK;

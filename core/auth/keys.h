@@ -55,7 +55,7 @@ bool dfs_signing_key_is_live(const struct dfs_signing_key *key, uint64_t now_s, 
 
 void dfs_signing_keys_write(const struct dfs_signing_keys *keys, struct dfs_lines *lines);
 
-/* Overwrites `text`. BAD_CONFIG: a line is no key. */
-enum dfs_status dfs_signing_keys_read(char *text, size_t count, struct dfs_signing_keys *ret_keys);
+/* BAD_CONFIG: a line is no key. */
+enum dfs_status dfs_signing_keys_read(const char *text, size_t count, struct dfs_signing_keys *ret_keys);
 
 #endif

@@ -33,45 +33,31 @@ const struct dfs_gate dfs_auth_role_gate = {
 
 void dfs_auth_rank_write(const struct dfs_auth_rank *rank, struct dfs_lines *lines)
 {
-    dfs_line_begin(lines);
-    dfs_line_text(lines, "place", places[rank->place]);
-    dfs_line_number(lines, "turn", rank->turn);
-    dfs_line_number(lines, "changes", rank->changes);
-    dfs_line_number(lines, "heard", rank->heard_s);
-    dfs_line_bool(lines, "doubts", rank->doubts);
-    if (rank->is_managed)
-        dfs_line_bool(lines, "managed", true);
-    dfs_line_end(lines);
+    json_t *managed = rank->is_managed ? json_true() : nullptr;
+
+    dfs_lines_add_object(lines,
+                         json_pack("{s:s, s:o, s:o, s:o, s:b, s:o*}", "place", places[rank->place], "turn",
+                                   dfs_line_number(rank->turn), "changes", dfs_line_number(rank->changes), "heard",
+                                   dfs_line_number(rank->heard_s), "doubts", rank->doubts, "managed", managed));
 }
 
-enum dfs_status dfs_auth_rank_read(char *text, size_t count, struct dfs_auth_rank *ret_rank)
+enum dfs_status dfs_auth_rank_read(const char *text, size_t count, struct dfs_auth_rank *ret_rank)
 {
-    struct dfs_auth_rank rank = {.place = DFS_AUTH_FIRST};
-    size_t place = PLACES;
-    struct dfs_member member;
-    char *at = text;
-    char *line = dfs_lines_next(&at, text + count);
-    int more = -1;
-
-    while (line != NULL && (more = dfs_line_member(&line, &member)) == 1) {
-        if (strcmp(member.key, "place") == 0 && member.kind == DFS_MEMBER_TEXT) {
-            for (place = 0; place < PLACES && strcmp(places[place], member.text) != 0;)
-                place++;
-        } else if (strcmp(member.key, "turn") == 0 && member.kind == DFS_MEMBER_NUMBER) {
-            rank.turn = member.number;
-        } else if (strcmp(member.key, "changes") == 0 && member.kind == DFS_MEMBER_NUMBER) {
-            rank.changes = member.number;
-        } else if (strcmp(member.key, "heard") == 0 && member.kind == DFS_MEMBER_NUMBER) {
-            rank.heard_s = member.number;
-        } else if (strcmp(member.key, "doubts") == 0 && member.kind == DFS_MEMBER_BOOL) {
-            rank.doubts = member.truth;
-        } else if (strcmp(member.key, "managed") == 0 && member.kind == DFS_MEMBER_BOOL) {
-            rank.is_managed = member.truth;
-        }
-    }
-    if (more != 0 || place == PLACES)
+    if (count == 0)
         return DFS_BAD_CONFIG;
-    rank.place = (enum dfs_auth_place)place;
-    *ret_rank = rank;
-    return DFS_OK;
+    json_auto_t *line = dfs_lines_parse(&text, text + count);
+    const char *name = dfs_line_get_text(line, "place");
+
+    for (size_t place = 0; name != nullptr && place < PLACES; place++) {
+        if (strcmp(places[place], name) != 0)
+            continue;
+        *ret_rank = (struct dfs_auth_rank){.place = (enum dfs_auth_place)place,
+                                           .turn = dfs_line_get_number(line, "turn"),
+                                           .changes = dfs_line_get_number(line, "changes"),
+                                           .heard_s = dfs_line_get_number(line, "heard"),
+                                           .doubts = dfs_line_get_bool(line, "doubts"),
+                                           .is_managed = dfs_line_get_bool(line, "managed")};
+        return DFS_OK;
+    }
+    return DFS_BAD_CONFIG;
 }

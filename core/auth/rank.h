@@ -50,8 +50,8 @@ static inline uint64_t dfs_auth_edition_changes(uint64_t edition)
 
 void dfs_auth_rank_write(const struct dfs_auth_rank *rank, struct dfs_lines *lines);
 
-/* Overwrites `text`. BAD_CONFIG: it is no rank. */
-enum dfs_status dfs_auth_rank_read(char *text, size_t count, struct dfs_auth_rank *ret_rank);
+/* BAD_CONFIG: it is no rank. */
+enum dfs_status dfs_auth_rank_read(const char *text, size_t count, struct dfs_auth_rank *ret_rank);
 
 /* The states of dfs_auth_role_gate, which the registry derives from its rank (core/env/derived.h). */
 enum dfs_auth_role {

@@ -18,7 +18,6 @@
 static bool start_text(struct dfs_auth_registry *registry, struct auth_job *job)
 {
     enum dfs_status status = DFS_OK;
-    struct dfs_lines copy = {0}; /* for the readers, which write into the text */
 
     if (job->is_rewrite && job->family == DFS_AUTH_ACCOUNTS) {
         dfs_accounts_write(&registry->accounts, &job->text);
@@ -34,18 +33,14 @@ static bool start_text(struct dfs_auth_registry *registry, struct auth_job *job)
         dfs_auth_job_text_ended(registry, registry->texts_failure);
         return false;
     }
-    dfs_lines_add(&copy, "", 1);
-    copy.count = 0;
-    dfs_lines_add(&copy, job->text.text, job->text.count);
     if (job->family == DFS_AUTH_ACCOUNTS)
-        status = dfs_accounts_read(copy.text, copy.count, &registry->accounts_next);
+        status = dfs_accounts_read(job->text.text, job->text.count, &registry->accounts_next);
     else if (job->family == DFS_AUTH_KEYS)
-        status = dfs_signing_keys_read(copy.text, copy.count, &registry->keys_next);
+        status = dfs_signing_keys_read(job->text.text, job->text.count, &registry->keys_next);
     else
-        status = dfs_auth_rank_read(copy.text, copy.count, &registry->rank_next);
+        status = dfs_auth_rank_read(job->text.text, job->text.count, &registry->rank_next);
     if (status == DFS_OK && job->family == DFS_AUTH_KEYS && registry->keys_next.count == 0)
         status = DFS_BAD_CONFIG;
-    dfs_lines_close(&copy);
     if (status != DFS_OK) {
         dfs_auth_job_text_ended(registry, status);
         return false;

@@ -211,34 +211,25 @@ static enum dfs_auth_store_outcome on_list(struct dfs_auth_store *store, const s
 
 bool dfs_auth_trailer_cut(struct dfs_lines *lines, const char *name, const char *cluster, bool *ret_ours)
 {
-    struct dfs_member member;
-    uint64_t bytes = UINT64_MAX;
-    uint64_t crc = UINT64_MAX;
-    bool family = false;
     size_t begin;
-    int more;
+    const char *family = nullptr;
+    const char *owner = cluster; /* a trailer need not name it */
+    double bytes = 0;
+    double crc = 0;
 
     if (lines->count < 2 || lines->text[lines->count - 1] != '\n')
         return false;
     for (begin = lines->count - 1; begin > 0 && lines->text[begin - 1] != '\n'; begin--)
         continue;
-    char *at = lines->text + begin;
-    char *line = dfs_lines_next(&at, lines->text + lines->count);
+    const char *at = lines->text + begin;
+    json_auto_t *line = dfs_lines_parse(&at, lines->text + lines->count);
+    const bool is_complete = line != nullptr && json_unpack(line, "{s:s, s?s, s:F, s:F}", "end", &family, "cluster",
+                                                            &owner, "bytes", &bytes, "crc32c", &crc) == 0;
 
-    DFS_ASSERT(line != NULL);
-    *ret_ours = true;
-    while ((more = dfs_line_member(&line, &member)) == 1) {
-        if (strcmp(member.key, "end") == 0 && member.kind == DFS_MEMBER_TEXT)
-            family = strcmp(member.text, name) == 0;
-        else if (strcmp(member.key, "cluster") == 0 && member.kind == DFS_MEMBER_TEXT)
-            *ret_ours = strcmp(member.text, cluster) == 0;
-        else if (strcmp(member.key, "bytes") == 0 && member.kind == DFS_MEMBER_NUMBER)
-            bytes = member.number;
-        else if (strcmp(member.key, "crc32c") == 0 && member.kind == DFS_MEMBER_NUMBER)
-            crc = member.number;
-    }
+    *ret_ours = strcmp(owner, cluster) == 0;
     lines->count = begin;
-    return more == 0 && family && bytes == begin && crc == dfs_crc32c(0, lines->text, begin);
+    return is_complete && strcmp(family, name) == 0 && bytes == (double)begin &&
+           crc == dfs_crc32c(0, lines->text, begin);
 }
 
 void dfs_auth_trailer_add(struct dfs_lines *lines, const char *name, const char *cluster)
@@ -246,12 +237,8 @@ void dfs_auth_trailer_add(struct dfs_lines *lines, const char *name, const char 
     const uint64_t bytes = lines->count;
     const uint32_t crc = dfs_crc32c(0, lines->text, lines->count);
 
-    dfs_line_begin(lines);
-    dfs_line_text(lines, "end", name);
-    dfs_line_text(lines, "cluster", cluster);
-    dfs_line_number(lines, "bytes", bytes);
-    dfs_line_number(lines, "crc32c", crc);
-    dfs_line_end(lines);
+    dfs_lines_add_object(lines, json_pack("{s:s, s:s, s:o, s:o}", "end", name, "cluster", cluster, "bytes",
+                                          dfs_line_number(bytes), "crc32c", dfs_line_number(crc)));
 }
 
 /* Removes the files of interrupted saves, but not in the directory of another cluster. */

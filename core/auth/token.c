@@ -7,6 +7,7 @@
 #include "core/base/mac.h"
 #include "core/base/map.h"
 #include "core/base/mem.h"
+#include "core/wire/message.h"
 
 #include <string.h>
 
@@ -355,6 +356,8 @@ bool dfs_scope_is_valid(const char *scope, const char **ret_words)
 
     if (strlen(scope) > DFS_SCOPE_BYTES_MAX)
         fault = "the scope is longer than 1024 bytes";
+    else if (!dfs_text_is_utf8(dfs_text_of(scope)))
+        fault = "the scope must be valid UTF-8";
     while (fault == NULL && scope_next(&at, &item)) {
         items++;
         if (item.modes_count == 0) {

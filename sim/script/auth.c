@@ -55,11 +55,9 @@ static void edit(struct sim_script *script, struct sim_host *host, const struct 
     if (script->error[0] != '\0')
         return;
     dfs_lines_add(&lines, text, strlen(text));
-    dfs_line_begin(&lines);
-    dfs_line_text(&lines, "end", words->at[0]);
-    dfs_line_number(&lines, "bytes", strlen(text));
-    dfs_line_number(&lines, "crc32c", dfs_crc32c(0, text, strlen(text)));
-    dfs_line_end(&lines);
+    dfs_lines_add_object(&lines,
+                         json_pack("{s:s, s:o, s:o}", "end", words->at[0], "bytes", dfs_line_number(strlen(text)),
+                                   "crc32c", dfs_line_number(dfs_crc32c(0, text, strlen(text)))));
     (void)snprintf(name, sizeof name, "%s-%d", words->at[0], EDITED_VERSION);
     if (sim_disk_find(sim_host_disk(host), SIM_NOW, name) != NULL)
         sim_disk_delete(sim_host_disk(host), name);

@@ -6,6 +6,8 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <jansson.h>
+#include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -62,12 +64,21 @@ char *dfs_program_installed_path(const char *name)
     _exit(127);
 }
 
+/* Text from json_dumps may still be given to free itself. */
+static void wipe_and_free(void *memory)
+{
+    if (memory != nullptr)
+        explicit_bzero(memory, malloc_usable_size(memory));
+    free(memory);
+}
+
 void dfs_program_hide_memory(void)
 {
     /* One byte: then the kernel also gives nothing to a program that collects dumps, as it would with none. */
     const struct rlimit one = {.rlim_cur = 1, .rlim_max = 1};
     const char *wanted = getenv("DFS_CORE_DUMPS");
 
+    json_set_alloc_funcs(malloc, wipe_and_free);
     if (wanted != NULL && strcmp(wanted, "1") == 0)
         return;
     (void)setrlimit(RLIMIT_CORE, &one);

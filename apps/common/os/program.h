@@ -14,7 +14,8 @@ char *dfs_program_installed_path(const char *name);
 [[noreturn]] void dfs_program_become(const char *program, const char *log, char *const argv[]);
 
 /* A core dump of a program that holds keys is a copy of them. So there is none, unless the environment has
- * DFS_CORE_DUMPS=1. Under systemd, other processes of the user cannot inspect it either.
+ * DFS_CORE_DUMPS=1. Under systemd, other processes of the user cannot inspect it either. jansson wipes what it
+ * frees from now on, because accounts, keys and profiles are JSON.
  * The second call of every main, after dfs_output_begin. */
 void dfs_program_hide_memory(void);
 

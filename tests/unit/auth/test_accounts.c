@@ -133,9 +133,7 @@ static void invalid_account_lines_are_refused(void **state)
         "{\"user\":\"ann\",\"scope\":\"rw:/\"," TAIL "rubbish",
         "rubbish\n",
     };
-    static const char good[] = "{\"user\":\"ann\",\"scope\":\"rw:/\",\"later\":[]"
-                               "," TAIL;
-    static const char newer[] = "{\"user\":\"ann\",\"scope\":\"rw:/\",\"later\":true," TAIL;
+    static const char newer[] = "{\"user\":\"ann\",\"scope\":\"rw:/\",\"later\":[true]," TAIL;
     struct dfs_accounts accounts = {0};
     char text[1024];
 
@@ -146,8 +144,6 @@ static void invalid_account_lines_are_refused(void **state)
             fail_msg("line %u was taken", (unsigned)i);
         assert_int_equal(accounts.count, 0);
     }
-    snprintf(text, sizeof text, "%s", good);
-    assert_int_equal(dfs_accounts_read(text, strlen(good), &accounts), DFS_BAD_CONFIG); /* lists have another format */
     snprintf(text, sizeof text, "%s", newer);
     /* a member from a later version is ignored */
     assert_int_equal(dfs_accounts_read(text, strlen(newer), &accounts), DFS_OK);

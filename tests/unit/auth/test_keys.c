@@ -125,10 +125,7 @@ static void invalid_key_lines_are_refused(void **state)
     char *terminated = calloc(1, (size_t)count + 1);
 
     memcpy(terminated, pem, (size_t)count);
-    dfs_line_begin(&lines);
-    dfs_line_text(&lines, "kid", "a");
-    dfs_line_text(&lines, "pem", terminated);
-    dfs_line_end(&lines);
+    dfs_lines_add_object(&lines, json_pack("{s:s, s:s}", "kid", "a", "pem", terminated));
     /* a key of another curve */
     assert_int_equal(dfs_signing_keys_read(lines.text, lines.count, &keys), DFS_BAD_CONFIG);
     free(terminated);
