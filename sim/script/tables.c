@@ -48,7 +48,7 @@ static const struct dfs_layout files_forget = LAYOUT(NUM(node), NUM(times));
 #undef TYPE
 #define TYPE struct dfs_files_access
 static const struct dfs_layout files_access =
-    LAYOUT(NUM(reads), NUM(writes), NUM(appends), NUM(truncates), NUM(is_unprivileged));
+    LAYOUT(NUM(reads), NUM(writes), NUM(appends), NUM(truncates), NUM(is_unprivileged), NUM(merges));
 #undef TYPE
 #define TYPE struct dfs_files_make
 static const struct dfs_layout files_make =
