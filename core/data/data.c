@@ -149,8 +149,8 @@ static void on_recv(struct dfs_data *data, struct data_peer *peer)
         say_stays(data, peer, in.number, phase, lease);
 }
 
-const struct dfs_gate *const dfs_data_gates[] = {&data_node_gate, &data_lease_gate, &data_write_gate,
-                                                 &data_forward_gate, NULL};
+const struct dfs_gate *const dfs_data_gates[] = {&data_node_gate,    &data_lease_gate,   &data_write_gate,
+                                                 &data_forward_gate, &data_decoder_gate, NULL};
 
 /* What the store reports --------------------------------------------------------------------------------- */
 

@@ -8,6 +8,7 @@
 #include "core/meta/access/hello.h"
 #include "core/meta/admin/handover.h"
 #include "core/meta/content/backup.h"
+#include "core/meta/copies/conversions.h"
 #include "core/meta/copies/copymap.h"
 #include "core/meta/copies/disputes.h"
 #include "core/meta/copies/safety.h"
@@ -62,9 +63,10 @@ struct meta_commands {
     bool moved;                   /* the journal is in the directory */
 };
 
-const struct dfs_gate *const dfs_meta_gates[] = {
-    &meta_phase_gate,   &meta_peer_gate,       &meta_member_gate,   &meta_checkpoint_gate, &meta_lead_gate,
-    &meta_session_gate, &meta_lock_grant_gate, &meta_recovery_gate, &meta_snapshot_gate,   NULL};
+const struct dfs_gate *const dfs_meta_gates[] = {&meta_phase_gate,      &meta_peer_gate,       &meta_member_gate,
+                                                 &meta_checkpoint_gate, &meta_lead_gate,       &meta_session_gate,
+                                                 &meta_lock_grant_gate, &meta_recovery_gate,   &meta_snapshot_gate,
+                                                 &meta_follower_gate,   &meta_conversion_gate, NULL};
 
 static const struct meta_reports reports = {
     .data_closed = meta_member_unlinked,

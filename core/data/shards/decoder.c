@@ -5,6 +5,7 @@
 #include "core/data/shards/fetch.h"
 #include "core/data/store/block_file.h"
 #include "core/base/minmax.h"
+#include "core/env/trace.h"
 
 #include <string.h>
 
@@ -27,7 +28,37 @@ struct holder {
     struct data_fetch fetch;
 };
 
-enum phase { PHASE_FOOTER, PHASE_IDLE, PHASE_WAITING, PHASE_FETCHING, PHASE_READY };
+enum phase : uint8_t {
+    PHASE_FOOTER,   /* it fetches the block's checksums */
+    PHASE_IDLE,     /* it has no span */
+    PHASE_WAITING,  /* for the memory of a span */
+    PHASE_FETCHING, /* the shards of that span */
+    PHASE_READY,    /* the stream may take the span */
+    PHASE_COUNT
+};
+
+static const char *const phase_names[PHASE_COUNT] = {"FOOTER", "IDLE", "WAITING", "FETCHING", "READY"};
+
+#define TO(phase) (1u << PHASE_##phase)
+static const uint32_t phase_edges[PHASE_COUNT] = {
+    [PHASE_FOOTER] = TO(IDLE),
+    [PHASE_IDLE] = TO(WAITING),
+    [PHASE_WAITING] = TO(FETCHING) | TO(IDLE),
+    [PHASE_FETCHING] = TO(READY) | TO(IDLE),
+    [PHASE_READY] = TO(IDLE),
+};
+static const struct dfs_path paths[] = {
+    {PHASE_FOOTER, "ready error aborted", TO(IDLE)},
+    {PHASE_IDLE, "request", TO(WAITING)},
+    {PHASE_WAITING, "turn", TO(FETCHING)},
+    {PHASE_WAITING, "aborted", TO(IDLE)},
+    {PHASE_FETCHING, "ready", TO(READY)},
+    {PHASE_FETCHING, "error aborted", TO(IDLE)},
+    {PHASE_READY, "sent timeout aborted", TO(IDLE)},
+};
+#undef TO
+const struct dfs_gate data_decoder_gate = {
+    "decoder", phase_names, phase_edges, PHASE_COUNT, "the decoding of a block from shards", DFS_GATE_PATHS(paths)};
 
 struct data_decoder {
     struct data_source source;
@@ -54,6 +85,16 @@ struct data_decoder {
 static struct data_server *server_of(const struct data_decoder *decoder)
 {
     return decoder->decoders->peers->server;
+}
+
+static void enter(struct data_decoder *decoder, enum phase phase, const char *event)
+{
+    struct data_server *server = server_of(decoder);
+
+    if (server->ending) /* a server that is being freed has no environment to trace to */
+        decoder->phase = phase;
+    else
+        DFS_GATE(&server->env, &data_decoder_gate, decoder->phase, phase, event);
 }
 
 static void wake(struct data_decoder *decoder, dfs_duration_ns after_ns)
@@ -242,12 +283,12 @@ static void accuse(struct holder *holder)
 static void span_begin(struct data_decoder *decoder)
 {
     decoder->decoders->spans_left--;
-    decoder->phase = PHASE_FETCHING;
+    enter(decoder, PHASE_FETCHING, "turn");
     decoder->needed = decoder->decoding.proved != 0 ? DFS_SHARDS : DFS_SHARDS_NEEDED;
     wake(decoder, 0);
 }
 
-static void span_end(struct data_decoder *decoder)
+static void span_end(struct data_decoder *decoder, const char *event)
 {
     struct data_decoders *decoders = decoder->decoders;
 
@@ -260,7 +301,8 @@ static void span_end(struct data_decoder *decoder)
         decoder->solved[i] = NULL;
     }
     decoders->spans_left += decoder->phase == PHASE_FETCHING || decoder->phase == PHASE_READY;
-    decoder->phase = PHASE_IDLE;
+    if (decoder->phase != PHASE_IDLE)
+        enter(decoder, PHASE_IDLE, event);
     dfs_list_remove(&decoder->link);
     data_timeout_stop(server_of(decoder), &decoder->timer);
     if (decoders->spans_left > 0 && !dfs_list_empty(&decoders->waiting))
@@ -357,7 +399,7 @@ static void fail(struct data_decoder *decoder, enum dfs_status status)
     const bool is_open = decoder->phase != PHASE_FOOTER;
 
     server_of(decoder)->counters.decodings_failed++;
-    span_end(decoder);
+    span_end(decoder, "error");
     if (is_open)
         data_stream_fail(decoder->decoding.stream, status);
     else
@@ -386,7 +428,7 @@ static void advance_span(struct data_decoder *decoder)
         fetch_more(decoder);
     } else {
         server_of(decoder)->counters.decoded_bytes += decoder->count;
-        decoder->phase = PHASE_READY;
+        enter(decoder, PHASE_READY, "ready");
         decoder->ready_at = server_of(decoder)->now_fair;
         wake(decoder, SPAN_KEPT_NS);
         data_stream_pump(decoder->decoding.stream);
@@ -402,11 +444,11 @@ static bool is_ready(struct data_source *source, uint32_t offset, uint32_t count
 
     if (decoder->phase != PHASE_IDLE && offset >= decoder->offset && offset + count <= decoder->offset + decoder->count)
         return decoder->phase == PHASE_READY;
-    span_end(decoder);
+    span_end(decoder, "aborted");
     decoder->offset = offset;
     decoder->count =
         (uint32_t)dfs_min(decoder->decoders->span_bytes, dfs_min(end, decoder->grant.length_max_bytes) - offset);
-    decoder->phase = PHASE_WAITING;
+    enter(decoder, PHASE_WAITING, "request");
     if (decoder->decoders->spans_left > 0)
         span_begin(decoder);
     else
@@ -421,7 +463,7 @@ static void take(struct data_source *source, uint32_t offset, uint32_t count, ui
     DFS_ASSERT(decoder->phase == PHASE_READY);
     data_cells_join(decoder->cells, offset - decoder->offset, count, ret_bytes);
     if (offset + count == decoder->offset + decoder->count)
-        span_end(decoder);
+        span_end(decoder, "sent");
 }
 
 /* The block's footer ----------------------------------------------------------------------------------------------- */
@@ -458,7 +500,7 @@ static void advance_footer(struct data_decoder *decoder)
     if (dfs_shards_count(shards_held(decoder)) < decoder->needed) {
         fetch_more(decoder);
     } else if (take_footers(decoder)) {
-        span_end(decoder);
+        span_end(decoder, "ready");
         stream->length_bytes = stream->available = decoder->grant.length_max_bytes;
         stream->crcs = decoder->crcs;
         stream->source = &decoder->source;
@@ -510,7 +552,7 @@ static void on_timer(struct data_timer *timer)
              server_of(decoder)->now_fair < decoder->ready_at + SPAN_KEPT_NS)
         wake(decoder, SPAN_KEPT_NS);
     else
-        span_end(decoder);
+        span_end(decoder, "timeout");
 }
 
 struct data_decoder *data_decoder_new(struct data_decoders *decoders, const struct data_decoding *decoding)
@@ -543,6 +585,6 @@ void data_decoder_free(struct data_decoder *decoder)
 {
     if (decoder == NULL)
         return;
-    span_end(decoder);
+    span_end(decoder, "aborted");
     dfs_free(decoder);
 }

@@ -11,6 +11,7 @@
 #ifndef DFS_CORE_DATA_SHARDS_DECODER_H
 #define DFS_CORE_DATA_SHARDS_DECODER_H
 
+#include "core/base/gate.h"
 #include "core/data/member/control.h"
 #include "core/data/net/stream.h"
 
@@ -54,5 +55,7 @@ struct data_decoding {
  * one of its shards is wrong. */
 struct data_decoder *data_decoder_new(struct data_decoders *decoders, const struct data_decoding *decoding);
 void data_decoder_free(struct data_decoder *decoder); /* NULL is fine */
+
+extern const struct dfs_gate data_decoder_gate;
 
 #endif

@@ -21,13 +21,39 @@
 /* Any pass is followed by a pause of this for each block, so that passes stay a small part of the server's work. */
 #define PAUSE_PER_BLOCK_NS (DFS_MILLISECONDS / 100)
 
+enum conversion_state : uint8_t {
+    CONVERSION_PLANNED,
+    CONVERSION_MAKING,  /* repair makes the new form */
+    CONVERSION_PROVING, /* a comparison checks it */
+    CONVERSION_DONE,    /* the old form is being deleted */
+    CONVERSION_GIVEN_UP,
+    CONVERSION_STATE_COUNT
+};
+
+static const char *const state_names[CONVERSION_STATE_COUNT] = {"PLANNED", "MAKING", "PROVING", "DONE", "GIVEN_UP"};
+
+#define TO(state) (1u << CONVERSION_##state)
+static const uint32_t state_edges[CONVERSION_STATE_COUNT] = {
+    [CONVERSION_PLANNED] = TO(MAKING),
+    [CONVERSION_MAKING] = TO(PROVING) | TO(GIVEN_UP),
+    [CONVERSION_PROVING] = TO(DONE) | TO(GIVEN_UP),
+};
+static const struct dfs_path paths[] = {
+    {CONVERSION_PLANNED, "begin", TO(MAKING)},   {CONVERSION_MAKING, "ready", TO(PROVING)},
+    {CONVERSION_MAKING, "error", TO(GIVEN_UP)},  {CONVERSION_PROVING, "verify_done", TO(DONE)},
+    {CONVERSION_PROVING, "error", TO(GIVEN_UP)},
+};
+#undef TO
+const struct dfs_gate meta_conversion_gate = {
+    "conversion", state_names, state_edges, CONVERSION_STATE_COUNT, "the conversion of a block", DFS_GATE_PATHS(paths)};
+
 struct conversion {
     struct dfs_list link;
     struct dfs_block_id block; /* it may leave the map at any time */
     enum meta_fate fate;
     enum meta_goal goal; /* it differs from the fate if shards are given up that cannot be completed */
     uint32_t serial;
-    bool is_proving;
+    enum conversion_state state;
     dfs_time_ns ends_at; /* fair */
 };
 
@@ -68,10 +94,17 @@ static struct meta_stripe *stripe_of(const struct dfs_meta *meta, const struct c
     return block != 0 ? meta_stripe_of(meta->map, block) : NULL;
 }
 
+static void enter(struct dfs_meta *meta, struct conversion *conversion, enum conversion_state state, const char *event)
+{
+    DFS_GATE(&meta->env, &meta_conversion_gate, conversion->state, state, event);
+}
+
 static void conversion_end(struct dfs_meta *meta, struct conversion *conversion)
 {
     struct meta_stripe *stripe = stripe_of(meta, conversion);
 
+    if (conversion->state != CONVERSION_DONE)
+        enter(meta, conversion, CONVERSION_GIVEN_UP, "error");
     if (stripe != NULL) {
         stripe->goal = META_GOAL_NONE;
         meta_block_changed(meta, stripe->block);
@@ -163,6 +196,7 @@ static void on_compared(struct dfs_meta *meta, const struct meta_comparison *com
         const struct meta_kept kept =
             conversion->goal == META_GOAL_CODED ? comparison->shards : replicas_kept(meta, block);
 
+        enter(meta, conversion, CONVERSION_DONE, "verify_done");
         if (kept.count > 0)
             delete_other_form(meta, block, &kept);
         meta->counters.converted_bytes += meta_blockmap_block(meta->map, block)->length_bytes;
@@ -215,7 +249,7 @@ static void conversion_step(struct dfs_meta *meta, struct conversion *conversion
     if (progress == PROGRESS_STUCK) {
         conversion_end(meta, conversion);
     } else if (progress == PROGRESS_MADE && !meta_replication_holds_trims(meta)) {
-        conversion->is_proving = true;
+        enter(meta, conversion, CONVERSION_PROVING, "ready");
         meta_replica_list_add(meta, stripe->block, 0, &list);
         meta_compare(meta, stripe->block, &list, META_COMPARE_CONVERSION, on_compared, conversion->serial);
     }
@@ -251,6 +285,7 @@ static void conversion_begin(struct dfs_meta *meta, struct meta_stripe *stripe, 
     conversion->serial = ++conversions->serial;
     conversion->ends_at = meta->fair + CONVERSION_TIMEOUTS * meta->config.request_timeout_ns;
     dfs_list_push(&conversions->all, &conversion->link);
+    enter(meta, conversion, CONVERSION_MAKING, "begin");
     conversions->count++;
     conversions->has_begun = true;
     conversions->obstacle = NULL;
@@ -417,7 +452,7 @@ static dfs_time_ns conversions_step(struct dfs_meta *meta)
     {
         struct conversion *conversion = dfs_container_of(at, struct conversion, link);
 
-        if (!conversion->is_proving)
+        if (conversion->state == CONVERSION_MAKING)
             conversion_step(meta, conversion);
     }
     for (uint32_t left = meta->config.bounds.looks; meta->fair >= visit_at(meta); left--) {

@@ -18,4 +18,6 @@ const char *meta_conversions_obstacle(const struct dfs_meta *meta);
 /* Whether a conversion is under way, or the next one waits only for the bandwidth. */
 bool meta_conversions_are_busy(const struct dfs_meta *meta);
 
+extern const struct dfs_gate meta_conversion_gate;
+
 #endif

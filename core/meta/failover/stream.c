@@ -23,6 +23,31 @@
 /* After a batch could not be read, while a checkpoint is written in its place. */
 #define READ_AGAIN_NS DFS_SECONDS
 
+static const char *const state_names[META_FOLLOWER_STATE_COUNT] = {"ABSENT", "STREAMING", "FETCHING"};
+
+#define TO(state) (1u << META_FOLLOWER_##state)
+static const uint32_t state_edges[META_FOLLOWER_STATE_COUNT] = {
+    [META_FOLLOWER_ABSENT] = TO(STREAMING) | TO(FETCHING),
+    [META_FOLLOWER_STREAMING] = TO(FETCHING) | TO(ABSENT),
+    [META_FOLLOWER_FETCHING] = TO(ABSENT),
+};
+static const struct dfs_path paths[] = {
+    {META_FOLLOWER_ABSENT, "stream_ack", TO(STREAMING) | TO(FETCHING)},
+    {META_FOLLOWER_STREAMING, "disk", TO(FETCHING)},
+    {META_FOLLOWER_STREAMING, "closed", TO(ABSENT)},
+    {META_FOLLOWER_FETCHING, "closed", TO(ABSENT)},
+};
+#undef TO
+const struct dfs_gate meta_follower_gate = {
+    "follower",           state_names, state_edges, META_FOLLOWER_STATE_COUNT, "a standby as the leader sees it",
+    DFS_GATE_PATHS(paths)};
+
+static void enter(struct dfs_meta *meta, struct meta_follower *follower, enum meta_follower_state state,
+                  const char *event)
+{
+    DFS_GATE(&meta->env, &meta_follower_gate, follower->state, state, event);
+}
+
 void meta_stream_init(struct dfs_meta *meta)
 {
     meta->stream = dfs_alloc_zero(sizeof *meta->stream);
@@ -164,9 +189,9 @@ static void transmit(struct dfs_meta *meta, struct meta_follower *follower, cons
     dfs_link_send_bulk(&peer->link, 0, DFS_MSG_STREAM, &message, batches->buf, batches->start, batches->count);
 }
 
-static void order_fetch(struct meta_follower *follower)
+static void order_fetch(struct dfs_meta *meta, struct meta_follower *follower, const char *event)
 {
-    follower->state = META_FOLLOWER_FETCHING;
+    enter(meta, follower, META_FOLLOWER_FETCHING, event);
     follower->durable = 0;
     follower->ping_at = 0;
 }
@@ -186,7 +211,7 @@ static void on_read(struct dfs_meta *meta, struct meta_follower *follower, enum 
         follower->send_at = dfs_time_add(meta->now, is_behind || is_urgent(meta, follower) ? 0 : SPARE_EVERY_NS);
         transmit(meta, follower, reader);
     } else if (is_wanted && meta_checkpoint_batch(meta) > reader->first) {
-        order_fetch(follower);
+        order_fetch(meta, follower, "disk");
     } else if (is_wanted) {
         follower->send_at = dfs_time_add(meta->now, READ_AGAIN_NS);
         if (!meta_checkpoint_is_running(meta))
@@ -225,7 +250,8 @@ static void disconnect(struct dfs_meta *meta, struct meta_follower *follower)
     if (peer != NULL)
         meta_peer_close(meta, peer, DFS_OK, "replaced");
     follower->peer = 0;
-    follower->state = META_FOLLOWER_ABSENT;
+    if (follower->state != META_FOLLOWER_ABSENT)
+        enter(meta, follower, META_FOLLOWER_ABSENT, "closed");
     follower->durable = 0;
 }
 
@@ -359,13 +385,13 @@ static void on_first_ack(struct dfs_meta *meta, struct meta_follower *follower, 
                                 : follower->was_durable;
 
     if (!follows) { /* the refusal of its download tells its operator why */
-        order_fetch(follower);
+        order_fetch(meta, follower, "stream_ack");
         return;
     }
     if ((ack->position & META_BATCH_MASK) < synced)
         report_refill(meta, follower);
     follower->was_durable = 0;
-    follower->state = META_FOLLOWER_STREAMING;
+    enter(meta, follower, META_FOLLOWER_STREAMING, "stream_ack");
     follower->sent = has_position(meta, ack->position) ? ack->position & META_BATCH_MASK : ack->applied;
     follower->send_at = 0;
     if (follower->sent > ack->matched)

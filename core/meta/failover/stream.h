@@ -23,8 +23,11 @@
 enum meta_follower_state {
     META_FOLLOWER_ABSENT, /* it has not answered on this connection, or there is none */
     META_FOLLOWER_STREAMING,
-    META_FOLLOWER_FETCHING /* it needs a checkpoint, and restarts with that */
+    META_FOLLOWER_FETCHING, /* it needs a checkpoint, and restarts with that */
+    META_FOLLOWER_STATE_COUNT
 };
+
+extern const struct dfs_gate meta_follower_gate;
 
 /* A standby, as the leader knows it. */
 struct meta_follower {

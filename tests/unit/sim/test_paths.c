@@ -103,7 +103,7 @@ static void paths_and_machine_names_are_unique(void **state)
         }
         json_decref(seen);
     }
-    assert_int_equal(json_array_size(machines), 33);
+    assert_int_equal(json_array_size(machines), 36);
     json_decref(names);
     json_decref(machines);
 }
