@@ -20,7 +20,7 @@
 
 /* Options ---------------------------------------------------------------------------------------------------------- */
 
-int cli_bad_usage(const struct cli_options *cli, const char *format, ...)
+enum dfs_status cli_bad_usage(const struct cli_options *cli, const char *format, ...)
 {
     va_list arguments;
 
@@ -29,10 +29,10 @@ int cli_bad_usage(const struct cli_options *cli, const char *format, ...)
     (void)vfprintf(stderr, format, arguments);
     va_end(arguments);
     (void)fprintf(stderr, "\n");
-    return dfs_status_exit_code(DFS_BAD_USAGE);
+    return DFS_BAD_USAGE;
 }
 
-int cli_read_version(const struct cli_options *cli, const char *option, uint64_t *ret_version)
+enum dfs_status cli_read_version(const struct cli_options *cli, const char *option, uint64_t *ret_version)
 {
     int64_t version = 0;
 
@@ -40,10 +40,10 @@ int cli_read_version(const struct cli_options *cli, const char *option, uint64_t
         return cli_bad_usage(cli, "--%s: invalid version \"%s\"; see dfs versions PATH", option,
                              dfs_quote_text(cli->options.value).text);
     *ret_version = (uint64_t)version;
-    return -1;
+    return DFS_OK;
 }
 
-int cli_read_word(const struct cli_options *cli, const char *option, const char *words, int *ret_word)
+enum dfs_status cli_read_word(const struct cli_options *cli, const char *option, const char *words, int *ret_word)
 {
     const int word = dfs_words_find(words, cli->options.value);
 
@@ -51,7 +51,7 @@ int cli_read_word(const struct cli_options *cli, const char *option, const char 
         return cli_bad_usage(cli, "--%s: invalid value \"%s\": expected %s", option,
                              dfs_quote_text(cli->options.value).text, dfs_words_listed(words).text);
     *ret_word = word;
-    return -1;
+    return DFS_OK;
 }
 
 /* Reads "Z", "+01", "+0100" or "+01:00", with or without a space before it. Returns false if `text` is anything else. */
@@ -64,7 +64,8 @@ static bool read_zone(const char *text, long *ret_offset_s)
     return end != NULL && *end == '\0' && labs(zone.tm_gmtoff) < ZONE_OFFSET_S_LIMIT;
 }
 
-static int read_time(const struct cli_options *cli, const char *option, bool is_signed, struct timespec *ret_time)
+static enum dfs_status read_time(const struct cli_options *cli, const char *option, bool is_signed,
+                                 struct timespec *ret_time)
 {
     static const char *const formats[] = {"%Y-%m-%d %H:%M:%S", "%Y-%m-%dT%H:%M:%S", "%Y-%m-%d %H:%M", "%Y-%m-%d"};
     const char *end = NULL;
@@ -95,10 +96,10 @@ static int read_time(const struct cli_options *cli, const char *option, bool is_
                              "\"2026-03-01 12:00:00.250+01:00\"",
                              option, dfs_quote_text(cli->options.value).text);
     *ret_time = (struct timespec){.tv_sec = seconds, .tv_nsec = (long)(ms * DFS_MILLISECONDS)};
-    return -1;
+    return DFS_OK;
 }
 
-int cli_read_time(const struct cli_options *cli, const char *option, uint64_t *ret_ms)
+enum dfs_status cli_read_time(const struct cli_options *cli, const char *option, uint64_t *ret_ms)
 {
     struct timespec time = {0};
     int64_t ago_ns = 0;
@@ -107,24 +108,24 @@ int cli_read_time(const struct cli_options *cli, const char *option, uint64_t *r
         const dfs_wall_ns now = dfs_real_wall();
 
         *ret_ms = (now - dfs_min(now, (uint64_t)ago_ns)) / DFS_MILLISECONDS;
-        return -1;
+        return DFS_OK;
     }
-    const int rc = read_time(cli, option, false, &time);
+    const enum dfs_status rc = read_time(cli, option, false, &time);
 
     *ret_ms = (uint64_t)time.tv_sec * 1000 + (uint64_t)time.tv_nsec / DFS_MILLISECONDS;
     return rc;
 }
 
-int cli_read_mtime(const struct cli_options *cli, const char *option, uint64_t *ret_ns)
+enum dfs_status cli_read_mtime(const struct cli_options *cli, const char *option, uint64_t *ret_ns)
 {
     struct timespec time = {0};
-    const int rc = read_time(cli, option, true, &time);
+    const enum dfs_status rc = read_time(cli, option, true, &time);
 
     *ret_ns = dfs_local_time_ns(&time);
     return rc;
 }
 
-int cli_read_parallel(struct cli_options *cli)
+enum dfs_status cli_read_parallel(struct cli_options *cli)
 {
     struct dfs_settings settings;
     struct dfs_why why;
@@ -133,10 +134,10 @@ int cli_read_parallel(struct cli_options *cli)
     if (dfs_settings_set(&settings, "parallel", cli->options.value, false, &why) != DFS_OK)
         return cli_bad_usage(cli, "--parallel: %s", why.text);
     cli->parallel = settings.parallel;
-    return -1;
+    return DFS_OK;
 }
 
-int cli_check_arguments(const struct cli_options *cli, int min, int max, const char *what)
+enum dfs_status cli_check_arguments(const struct cli_options *cli, int min, int max, const char *what)
 {
     const char *name = cli_running()->command->name;
     const char *usage = cli_running()->command->usage;
@@ -147,13 +148,13 @@ int cli_check_arguments(const struct cli_options *cli, int min, int max, const c
         return cli_bad_usage(cli, "unexpected argument \"%s\"; usage: dfs %s%s%s",
                              dfs_quote_text(cli->options.arguments[max]).text, name, usage[0] != '\0' ? " " : "",
                              usage);
-    return -1;
+    return DFS_OK;
 }
 
-int cli_can_ask(const struct cli_options *cli, bool yes, const char *what)
+enum dfs_status cli_can_ask(const struct cli_options *cli, bool yes, const char *what)
 {
     if (yes || isatty(STDIN_FILENO) == 1)
-        return -1;
+        return DFS_OK;
     return cli_bad_usage(cli, "%s, and there is no terminal to ask for confirmation; use --yes", what);
 }
 
@@ -191,7 +192,7 @@ void cli_nearest_path(const char *path, char ret_near[DFS_PATH_BYTES_MAX + 1])
     ret_near[length] = '\0';
 }
 
-int cli_take_path(const struct cli_options *cli, const char *typed, const char **ret_path)
+enum dfs_status cli_take_path(const struct cli_options *cli, const char *typed, const char **ret_path)
 {
     const char *path = cli_path(typed);
     const size_t bytes = strlen(path);
@@ -200,7 +201,7 @@ int cli_take_path(const struct cli_options *cli, const char *typed, const char *
 
     *ret_path = path;
     if (meta_path_is_valid(path, bytes))
-        return -1;
+        return DFS_OK;
     if (bytes > DFS_PATH_BYTES_MAX) {
         (void)snprintf(words, sizeof words, "\"%s\": path too long: the limit is %d bytes, and it has %zu",
                        dfs_quote_text(path).text, DFS_PATH_BYTES_MAX, bytes);
@@ -216,12 +217,13 @@ int cli_take_path(const struct cli_options *cli, const char *typed, const char *
                          dfs_quote_text(path).text);
 }
 
-int cli_take_folder(const struct cli_options *cli, const char *typed, char ret_folder[DFS_PATH_BYTES_MAX + 1])
+enum dfs_status cli_take_folder(const struct cli_options *cli, const char *typed,
+                                char ret_folder[DFS_PATH_BYTES_MAX + 1])
 {
     const char *path = cli_path(typed);
     size_t bytes = strlen(path);
     char *folder;
-    int rc = -1;
+    enum dfs_status rc = DFS_OK;
 
     while (bytes > 0 && path[bytes - 1] == '/')
         bytes--;
@@ -230,18 +232,18 @@ int cli_take_folder(const struct cli_options *cli, const char *typed, char ret_f
     folder[bytes] = '\0';
     if (bytes > 0)
         rc = cli_take_path(cli, folder, &path);
-    if (rc < 0)
+    if (rc == DFS_OK)
         memcpy(ret_folder, folder, bytes + 1);
     dfs_free(folder);
     return rc;
 }
 
-int cli_take_entry(const struct cli_options *cli, const char *typed, char ret_path[DFS_PATH_BYTES_MAX + 2])
+enum dfs_status cli_take_entry(const struct cli_options *cli, const char *typed, char ret_path[DFS_PATH_BYTES_MAX + 2])
 {
     const size_t bytes = strlen(typed);
-    const int rc = cli_take_folder(cli, typed, ret_path);
+    const enum dfs_status rc = cli_take_folder(cli, typed, ret_path);
 
-    if (rc < 0 && ret_path[0] != '\0' && typed[bytes - 1] == '/')
+    if (rc == DFS_OK && ret_path[0] != '\0' && typed[bytes - 1] == '/')
         strcat(ret_path, "/");
     return rc;
 }
@@ -313,7 +315,7 @@ const char *cli_last_failure(void)
     return last_failure;
 }
 
-int cli_fail(const char *what, enum dfs_status status, const char *words)
+enum dfs_status cli_fail(const char *what, enum dfs_status status, const char *words)
 {
     const struct cli_running *running = cli_running();
     const size_t capitals = strspn(what, "ABCDEFGHIJKLMNOPQRSTUVWXYZ");
@@ -339,7 +341,7 @@ int cli_fail(const char *what, enum dfs_status status, const char *words)
     dfs_quote_into(head, sizeof head, what, head_bytes);
     (void)fprintf(stderr, "dfs: %s%s: %s: %s%s\n", is_request ? running->command->name : "", head,
                   dfs_status_name(status), line, own != NULL ? ending : "");
-    return dfs_status_exit_code(status);
+    return status;
 }
 
 /* Escapes in texts what a terminal would obey; jansson does so only below 0x20. An escape means the same in JSON. */

@@ -22,57 +22,76 @@
 /* The text of a failure; a longer one is cut. */
 #define CLI_WORDS_BYTES 512
 
+/* The status of a command that has worked, but whose answer is no. */
+constexpr enum dfs_status CLI_ANSWER_NO = DFS_STATUS_COUNT;
+
+static inline enum dfs_status cli_answer(bool is_yes)
+{
+    return is_yes ? DFS_OK : CLI_ANSWER_NO;
+}
+
+static inline int cli_exit_code(enum dfs_status status)
+{
+    return status == CLI_ANSWER_NO ? 1 : dfs_status_exit_code(status);
+}
+
+/* For a command that continues after a failure: the status with the higher exit code, or else the first. */
+static inline enum dfs_status cli_worse(enum dfs_status first, enum dfs_status second)
+{
+    return cli_exit_code(second) > cli_exit_code(first) ? second : first;
+}
+
 /* Commands --------------------------------------------------------------------------------------------------------- */
 
 /* The function of a group whose subcommands all have their own. It is called only to show the help or a mistake. */
-int cli_group(int argc, char **argv);
+enum dfs_status cli_group(int argc, char **argv);
 
-int cli_login(int argc, char **argv);
-int cli_logout(int argc, char **argv);
-int cli_whoami(int argc, char **argv);
-int cli_put(int argc, char **argv);
-int cli_get(int argc, char **argv);
-int cli_cp(int argc, char **argv);
-int cli_ls(int argc, char **argv);
-int cli_stat(int argc, char **argv);
-int cli_mkdir(int argc, char **argv);
-int cli_rmdir(int argc, char **argv);
-int cli_ln(int argc, char **argv);
-int cli_chmod(int argc, char **argv);
-int cli_chown(int argc, char **argv);
-int cli_touch(int argc, char **argv);
-int cli_set(int argc, char **argv);
-int cli_df(int argc, char **argv);
-int cli_versions(int argc, char **argv);
-int cli_node_list(int argc, char **argv);
-int cli_node_drain(int argc, char **argv);
-int cli_node_undrain(int argc, char **argv);
-int cli_node_safe_to_stop(int argc, char **argv);
-int cli_node_forget(int argc, char **argv);
-int cli_rebalance(int argc, char **argv);
-int cli_storage(int argc, char **argv);
-int cli_replication(int argc, char **argv);
-int cli_fsck(int argc, char **argv);
-int cli_explain(int argc, char **argv);
-int cli_status(int argc, char **argv);
-int cli_bench(int argc, char **argv);
-int cli_mv(int argc, char **argv);
-int cli_rm(int argc, char **argv);
-int cli_restore(int argc, char **argv);
-int cli_trash(int argc, char **argv);
-int cli_mirror(int argc, char **argv);
-int cli_meta(int argc, char **argv);
-int cli_lost(int argc, char **argv);
-int cli_sessions(int argc, char **argv);
-int cli_config(int argc, char **argv);
-int cli_features(int argc, char **argv);
-int cli_local(int argc, char **argv);
-int cli_ca(int argc, char **argv);
-int cli_cluster(int argc, char **argv);
-int cli_control(int argc, char **argv);
-int cli_node_join(int argc, char **argv);
-int cli_mount(int argc, char **argv);
-int cli_umount(int argc, char **argv);
+enum dfs_status cli_login(int argc, char **argv);
+enum dfs_status cli_logout(int argc, char **argv);
+enum dfs_status cli_whoami(int argc, char **argv);
+enum dfs_status cli_put(int argc, char **argv);
+enum dfs_status cli_get(int argc, char **argv);
+enum dfs_status cli_cp(int argc, char **argv);
+enum dfs_status cli_ls(int argc, char **argv);
+enum dfs_status cli_stat(int argc, char **argv);
+enum dfs_status cli_mkdir(int argc, char **argv);
+enum dfs_status cli_rmdir(int argc, char **argv);
+enum dfs_status cli_ln(int argc, char **argv);
+enum dfs_status cli_chmod(int argc, char **argv);
+enum dfs_status cli_chown(int argc, char **argv);
+enum dfs_status cli_touch(int argc, char **argv);
+enum dfs_status cli_set(int argc, char **argv);
+enum dfs_status cli_df(int argc, char **argv);
+enum dfs_status cli_versions(int argc, char **argv);
+enum dfs_status cli_node_list(int argc, char **argv);
+enum dfs_status cli_node_drain(int argc, char **argv);
+enum dfs_status cli_node_undrain(int argc, char **argv);
+enum dfs_status cli_node_safe_to_stop(int argc, char **argv);
+enum dfs_status cli_node_forget(int argc, char **argv);
+enum dfs_status cli_rebalance(int argc, char **argv);
+enum dfs_status cli_storage(int argc, char **argv);
+enum dfs_status cli_replication(int argc, char **argv);
+enum dfs_status cli_fsck(int argc, char **argv);
+enum dfs_status cli_explain(int argc, char **argv);
+enum dfs_status cli_status(int argc, char **argv);
+enum dfs_status cli_bench(int argc, char **argv);
+enum dfs_status cli_mv(int argc, char **argv);
+enum dfs_status cli_rm(int argc, char **argv);
+enum dfs_status cli_restore(int argc, char **argv);
+enum dfs_status cli_trash(int argc, char **argv);
+enum dfs_status cli_mirror(int argc, char **argv);
+enum dfs_status cli_meta(int argc, char **argv);
+enum dfs_status cli_lost(int argc, char **argv);
+enum dfs_status cli_sessions(int argc, char **argv);
+enum dfs_status cli_config(int argc, char **argv);
+enum dfs_status cli_features(int argc, char **argv);
+enum dfs_status cli_local(int argc, char **argv);
+enum dfs_status cli_ca(int argc, char **argv);
+enum dfs_status cli_cluster(int argc, char **argv);
+enum dfs_status cli_control(int argc, char **argv);
+enum dfs_status cli_node_join(int argc, char **argv);
+enum dfs_status cli_mount(int argc, char **argv);
+enum dfs_status cli_umount(int argc, char **argv);
 
 /* What the process is doing, for messages. */
 struct cli_running {
@@ -109,7 +128,7 @@ struct cli_options {
 };
 
 /* The subcommand of `dfs meta`, whose options have been read. */
-int cli_meta_leader(const struct cli_options *cli);
+enum dfs_status cli_meta_leader(const struct cli_options *cli);
 
 /* `list` ends with CLI_OPTIONS. */
 void cli_options_init(struct cli_options *cli, const char *command, const struct dfs_option *list, size_t count);
@@ -121,22 +140,23 @@ int cli_options_next(struct cli_options *cli, int argc, char **argv);
 bool cli_is(const struct cli_options *cli, const char *subcommand);
 
 /* Prints "dfs: COMMAND: ..." and returns exit code 2. */
-int cli_bad_usage(const struct cli_options *cli, const char *format, ...) __attribute__((format(printf, 2, 3)));
+enum dfs_status cli_bad_usage(const struct cli_options *cli, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
 
 /* These read the value of the option that was found last, whose name is `option`. They return -1, or the exit code
  * after printing what is wrong. */
-int cli_read_version(const struct cli_options *cli, const char *option, uint64_t *ret_version);
+enum dfs_status cli_read_version(const struct cli_options *cli, const char *option, uint64_t *ret_version);
 /* Finds the value among `words`, such as "sync|async", and returns its position. */
-int cli_read_word(const struct cli_options *cli, const char *option, const char *words, int *ret_word);
+enum dfs_status cli_read_word(const struct cli_options *cli, const char *option, const char *words, int *ret_word);
 /* Reads a local time as cli_time prints it, or a duration before now. */
-int cli_read_time(const struct cli_options *cli, const char *option, uint64_t *ret_ms);
+enum dfs_status cli_read_time(const struct cli_options *cli, const char *option, uint64_t *ret_ms);
 /* Reads a local time, which may be before 1970. */
-int cli_read_mtime(const struct cli_options *cli, const char *option, uint64_t *ret_ns);
+enum dfs_status cli_read_mtime(const struct cli_options *cli, const char *option, uint64_t *ret_ns);
 /* Reads --parallel N into `parallel`. */
-int cli_read_parallel(struct cli_options *cli);
+enum dfs_status cli_read_parallel(struct cli_options *cli);
 
 /* Returns -1 when there are from min to max arguments, otherwise the exit code. `what` names them: "a path". */
-int cli_check_arguments(const struct cli_options *cli, int min, int max, const char *what);
+enum dfs_status cli_check_arguments(const struct cli_options *cli, int min, int max, const char *what);
 
 /* A path in the cluster, or a prefix of one, without leading slashes. Points into `typed`. */
 const char *cli_path(const char *typed);
@@ -146,17 +166,18 @@ void cli_nearest_path(const char *path, char ret_near[DFS_PATH_BYTES_MAX + 1]);
 
 /* Like cli_path, but checks that it is a valid path. Returns -1, or the exit code after printing the nearest valid
  * path. */
-int cli_take_path(const struct cli_options *cli, const char *typed, const char **ret_path);
+enum dfs_status cli_take_path(const struct cli_options *cli, const char *typed, const char **ret_path);
 
 /* Reads the path of a folder, "" for the whole cluster: "a", "/a/" and "a/" are the same. Returns as cli_take_path. */
-int cli_take_folder(const struct cli_options *cli, const char *typed, char ret_folder[DFS_PATH_BYTES_MAX + 1]);
+enum dfs_status cli_take_folder(const struct cli_options *cli, const char *typed,
+                                char ret_folder[DFS_PATH_BYTES_MAX + 1]);
 
 /* The same for whatever may have attributes. A file and a folder may have the same path: a '/' at the end says that the folder is meant, and stays. */
-int cli_take_entry(const struct cli_options *cli, const char *typed, char ret_path[DFS_PATH_BYTES_MAX + 2]);
+enum dfs_status cli_take_entry(const struct cli_options *cli, const char *typed, char ret_path[DFS_PATH_BYTES_MAX + 2]);
 
 /* Commands that cannot be undone, or change much, ask first. Returns -1 when that is possible or not needed (`yes`),
  * otherwise the exit code: there is no terminal to ask on. `what`: "this removes files". */
-int cli_can_ask(const struct cli_options *cli, bool yes, const char *what);
+enum dfs_status cli_can_ask(const struct cli_options *cli, bool yes, const char *what);
 /* Prints the question and reads the answer. No session may be open, so that Ctrl-C ends the program. */
 bool cli_ask(const char *question);
 
@@ -193,7 +214,8 @@ void cli_job_done(void *ctx, struct dfs_result *result);
 
 /* Reads the profile; connects to nothing yet. With `wants_token`, the session logs in as the profile says when that is needed. Returns 0, or the exit code
  * after printing a failure, which begins with `what` ("PUT a/b"). */
-int cli_session_open(struct cli_session *session, const struct cli_options *cli, bool wants_token, const char *what);
+enum dfs_status cli_session_open(struct cli_session *session, const struct cli_options *cli, bool wants_token,
+                                 const char *what);
 /* The same with an account that the caller has filled in, and closes. It prints nothing. */
 struct lib_account;
 enum dfs_status cli_session_connect(struct cli_session *session, struct lib_account *account,
@@ -208,13 +230,13 @@ void cli_session_leave(struct cli_session *session, struct cli_job *job);
 void cli_session_wait(struct cli_session *session, struct cli_job *job);
 
 /* The same, and prints a failure as "dfs: WHAT: STATUS: text". Returns the exit code. */
-int cli_session_end(struct cli_session *session, struct cli_job *job, const char *what);
+enum dfs_status cli_session_end(struct cli_session *session, struct cli_job *job, const char *what);
 
 /* Looks for a folder. OK: it is there. NOT_FOUND: it is not. */
 struct dfs_fault cli_session_find_folder(struct cli_session *session, const char *path);
 
 /* For a prefix that has matched nothing: warns or fails, unless it names an empty directory. Returns the exit code. */
-int cli_session_unmatched(struct cli_session *session, const char *prefix, bool must_exist);
+enum dfs_status cli_session_unmatched(struct cli_session *session, const char *prefix, bool must_exist);
 #define CLI_OPTION_MUST_EXIST {"must-exist", 0, NULL, "fail if nothing matches PREFIX, instead of printing a warning"}
 
 /* Begins a command for which the library has no function, or no result. `take`, which may be NULL, gets the answer; it must not use the session. */
@@ -223,11 +245,13 @@ void cli_session_start(struct cli_session *session, struct cli_job *job, enum df
                        void *ctx);
 
 /* The same, with cli_session_end. */
-int cli_session_do(struct cli_session *session, const char *what, enum dfs_client_command code, const void *argument,
-                   void (*take)(void *ctx, const struct dfs_client_result *result), void *ctx);
+enum dfs_status cli_session_do(struct cli_session *session, const char *what, enum dfs_client_command code,
+                               const void *argument, void (*take)(void *ctx, const struct dfs_client_result *result),
+                               void *ctx);
 
 /* Like cli_session_do, for a login. Keeps the token in the profile's file. */
-int cli_session_login(struct cli_session *session, const char *user, const char *password, const char *what);
+enum dfs_status cli_session_login(struct cli_session *session, const char *user, const char *password,
+                                  const char *what);
 
 /* After a login: gets a credential with which later commands log in by themselves, and keeps it in the profile's file. */
 void cli_session_keep_login(struct cli_session *session);
@@ -236,7 +260,7 @@ void cli_session_keep_login(struct cli_session *session);
 
 /* Prints "dfs: WHAT: STATUS: text" and returns the exit code. A first word of WHAT in capitals, which names a request, is
  * replaced by the running command. */
-int cli_fail(const char *what, enum dfs_status status, const char *words);
+enum dfs_status cli_fail(const char *what, enum dfs_status status, const char *words);
 /* The text of the last such failure, or "". */
 const char *cli_last_failure(void);
 

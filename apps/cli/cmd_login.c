@@ -36,7 +36,8 @@ static const struct dfs_option login_list[] = {
 
 /* Writes the given addresses into the profile, and the CA: `ca` is its text, or NULL. A profile without a certificate gets its own, to which the tokens are
  * then bound. */
-static int prepare_profile(const char *file, const char *const given[LOGIN_OPTIONS], const char *ca, const char *user)
+static enum dfs_status prepare_profile(const char *file, const char *const given[LOGIN_OPTIONS], const char *ca,
+                                       const char *user)
 {
     struct dfs_profile profile;
     struct dfs_conf_error error;
@@ -59,7 +60,7 @@ static int prepare_profile(const char *file, const char *const given[LOGIN_OPTIO
                 file);
         else
             (void)fprintf(stderr, "dfs: %s\n", error.text);
-        return dfs_status_exit_code(DFS_BAD_CONFIG);
+        return DFS_BAD_CONFIG;
     }
     if (given[LOGIN_AUTH] != NULL)
         (void)json_object_set_new(keys, "auth", json_string(given[LOGIN_AUTH]));
@@ -80,10 +81,10 @@ static int prepare_profile(const char *file, const char *const given[LOGIN_OPTIO
     }
     if (json_object_size(keys) == 0) {
         json_decref(keys);
-        return 0;
+        return DFS_OK;
     }
     status = dfs_profile_change(file, keys, &why);
-    return status == DFS_OK ? 0 : cli_fail("login", status, why.text);
+    return status == DFS_OK ? DFS_OK : cli_fail("login", status, why.text);
 }
 
 /* Finds out addresses and CA of --cluster. The texts are the caller's, who frees `ca` with dfs_free. */
@@ -93,7 +94,8 @@ struct found {
     char *ca;
 };
 
-static int find_cluster(const struct cli_options *cli, const char *given[LOGIN_OPTIONS], struct found *found)
+static enum dfs_status find_cluster(const struct cli_options *cli, const char *given[LOGIN_OPTIONS],
+                                    struct found *found)
 {
     struct dfs_ca_fetched fetched = {.certificate = NULL};
     uint8_t fingerprint[DFS_FINGERPRINT_BYTES];
@@ -101,7 +103,7 @@ static int find_cluster(const struct cli_options *cli, const char *given[LOGIN_O
     enum dfs_status status;
 
     if (given[LOGIN_CLUSTER] == NULL)
-        return given[LOGIN_FINGERPRINT] == NULL ? 0 : cli_bad_usage(cli, "--fingerprint requires --cluster HOST");
+        return given[LOGIN_FINGERPRINT] == NULL ? DFS_OK : cli_bad_usage(cli, "--fingerprint requires --cluster HOST");
     if (given[LOGIN_FINGERPRINT] == NULL || !fingerprint_parse(given[LOGIN_FINGERPRINT], fingerprint))
         return cli_bad_usage(cli, "--cluster requires --fingerprint with the CA's fingerprint (64 hexadecimal digits); "
                                   "run dfs ca show on the auth server's host to see it");
@@ -116,7 +118,7 @@ static int find_cluster(const struct cli_options *cli, const char *given[LOGIN_O
         given[LOGIN_AUTH] = found->auth;
     if (given[LOGIN_METADATA] == NULL)
         given[LOGIN_METADATA] = found->metadata;
-    return 0;
+    return DFS_OK;
 }
 
 /* When the login ends, unless it is used before: the second number of the credential, or the end of the token. */
@@ -154,13 +156,13 @@ static bool ask_seals(struct cli_session *session, bool *ret_seals)
 
 /* Sets "require_sealed" in a sealed cluster. An existing value is never changed: false is the user's choice, and true
  * must outlast a metadata server that has lost its setting. */
-static int require_sealed(struct cli_session *session, const char *what)
+static enum dfs_status require_sealed(struct cli_session *session, const char *what)
 {
     struct dfs_why why;
     bool seals = false;
 
     if (session->profile.has_require_sealed)
-        return 0;
+        return DFS_OK;
     if (!ask_seals(session, &seals))
         (void)fprintf(
             stderr,
@@ -169,10 +171,10 @@ static int require_sealed(struct cli_session *session, const char *what)
             session->profile.file);
     if (seals && dfs_profile_change(session->profile.file, json_pack("{s:b}", "require_sealed", 1), &why) != DFS_OK)
         return cli_fail(what, DFS_IO, why.text);
-    return 0;
+    return DFS_OK;
 }
 
-int cli_login(int argc, char **argv)
+enum dfs_status cli_login(int argc, char **argv)
 {
     const char *given[LOGIN_OPTIONS] = {NULL};
     char password[DFS_PASSWORD_BYTES_MAX + 1] = "";
@@ -185,15 +187,15 @@ int cli_login(int argc, char **argv)
     char *file;
     char what[DFS_USER_BYTES_MAX + 16];
     int at;
-    int rc;
+    enum dfs_status rc;
 
     cli_options_init(&cli, "login", login_list, sizeof login_list / sizeof login_list[0]);
     while ((at = cli_options_next(&cli, argc, argv)) >= 0)
         given[at] = cli.options.value;
     if (at == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
+        return DFS_BAD_USAGE;
     rc = cli_check_arguments(&cli, 1, 1, "argument USER");
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     user = cli.options.arguments[0];
     if (user[0] == '\0' || strlen(user) > DFS_USER_BYTES_MAX)
@@ -203,33 +205,33 @@ int cli_login(int argc, char **argv)
     if (given[LOGIN_METADATA] != NULL && dfs_address_list_read(given[LOGIN_METADATA], &list, &why) != DFS_OK)
         return cli_bad_usage(&cli, "--metadata: %s", why.text);
     rc = find_cluster(&cli, given, &found);
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     (void)snprintf(what, sizeof what, "LOGIN %s", user);
     file = dfs_profile_path(cli.profile);
     rc = prepare_profile(file, given, found.ca, user);
     dfs_free(file);
     dfs_free(found.ca);
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     /* Before the session, which would take Ctrl-C for itself. */
     if (dfs_password_read(given[LOGIN_PASSWORD_FILE], "password: ", false, password, &why) != DFS_OK)
         return cli_bad_usage(&cli, "%s", why.text);
     rc = cli_session_open(&session, &cli, false, what);
-    if (rc != 0) {
+    if (rc != DFS_OK) {
         dfs_wipe(password, sizeof password);
         return rc;
     }
     rc = cli_session_login(&session, user, password, what);
     dfs_wipe(password, sizeof password);
-    if (rc == 0) {
+    if (rc == DFS_OK) {
         cli_session_keep_login(&session);
         rc = require_sealed(&session, what);
     }
-    if (rc == 0 && cli.json)
+    if (rc == DFS_OK && cli.json)
         cli_print_json(
             json_pack("{s:s, s:I}", "user", user, "expires_ms", (json_int_t)session.profile.token_expires_s * 1000));
-    else if (rc == 0) {
+    else if (rc == DFS_OK) {
         char until[CLI_TIME_BYTES];
 
         (void)printf("logged in as %s until %s\n", user, cli_time(login_end_ms(&session.profile), until));
@@ -243,44 +245,45 @@ int cli_login(int argc, char **argv)
 static const struct dfs_option common_list[] = {CLI_OPTIONS};
 
 /* Reads options and profile of a command that only reads the profile; -1: go on. */
-static int open_profile(struct cli_options *cli, const char *name, int argc, char **argv, struct dfs_profile *profile)
+static enum dfs_status open_profile(struct cli_options *cli, const char *name, int argc, char **argv,
+                                    struct dfs_profile *profile)
 {
     struct dfs_conf_error error;
     char *file;
     enum dfs_status status;
-    int rc;
+    enum dfs_status rc;
 
     cli_options_init(cli, name, common_list, sizeof common_list / sizeof common_list[0]);
     if (cli_options_next(cli, argc, argv) == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
+        return DFS_BAD_USAGE;
     rc = cli_check_arguments(cli, 0, 0, "nothing");
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     file = dfs_profile_path(cli->profile);
     status = dfs_profile_read(file, profile, &error);
     dfs_free(file);
     if (status == DFS_OK)
-        return -1;
+        return DFS_OK;
     (void)fprintf(stderr, "dfs: %s\n", error.text);
     dfs_profile_close(profile);
-    return dfs_status_exit_code(DFS_BAD_CONFIG);
+    return DFS_BAD_CONFIG;
 }
 
-int cli_logout(int argc, char **argv)
+enum dfs_status cli_logout(int argc, char **argv)
 {
     struct dfs_profile profile = {.file = NULL};
     struct cli_options cli;
     struct dfs_why why;
     enum dfs_status status;
-    int rc = open_profile(&cli, "logout", argc, argv, &profile);
+    enum dfs_status rc = open_profile(&cli, "logout", argc, argv, &profile);
 
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     /* Removes the password file from the profile too: the next command would otherwise log in again by itself. */
     status = dfs_profile_change(
         profile.file, json_pack("{s:n, s:n, s:n, s:n}", "token", "token_expires_s", "password_file", "login"), &why);
-    rc = status == DFS_OK ? 0 : cli_fail("logout", status, why.text);
-    if (rc == 0)
+    rc = status == DFS_OK ? DFS_OK : cli_fail("logout", status, why.text);
+    if (rc == DFS_OK)
         (void)printf("logged out%s%s; any copy of the token remains valid until it expires\n",
                      profile.user[0] != '\0' ? ": " : "", profile.user);
     dfs_profile_close(&profile);
@@ -321,7 +324,7 @@ static bool certificate_fingerprint(const struct dfs_profile *profile, char ret_
     return good;
 }
 
-int cli_whoami(int argc, char **argv)
+enum dfs_status cli_whoami(int argc, char **argv)
 {
     struct dfs_profile profile = {.file = NULL};
     struct cli_options cli;
@@ -331,9 +334,9 @@ int cli_whoami(int argc, char **argv)
     const char *scope;
     json_t *claims;
     bool expired;
-    int rc = open_profile(&cli, "whoami", argc, argv, &profile);
+    enum dfs_status rc = open_profile(&cli, "whoami", argc, argv, &profile);
 
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     claims = claims_of(profile.token);
     user = json_string_value(json_object_get(claims, "sub"));
@@ -343,7 +346,7 @@ int cli_whoami(int argc, char **argv)
         rc = cli_fail("whoami", DFS_TOKEN_MISSING, "not logged in; log in with: dfs login USER");
     } else {
         (void)certificate_fingerprint(&profile, hex);
-        rc = 0;
+        rc = DFS_OK;
         if (cli.json)
             cli_print_json(json_pack("{s:s, s:s, s:I, s:b, s:s, s:s, s:s}", "user", user, "scope",
                                      scope != NULL ? scope : "", "expires_ms",

@@ -20,14 +20,14 @@
 /* mount(8) looks for it in /sbin, so packages have it there. In a build folder it stands beside `dfs`. */
 static const char *const places[] = {"mount.dfs", "../sbin/mount.dfs"};
 
-int cli_mount(int argc, char **argv)
+enum dfs_status cli_mount(int argc, char **argv)
 {
     static char name[] = "mount.dfs";
 
     for (int i = 1; i < argc; i++)
         if (strcmp(argv[i], "--help") == 0 || strcmp(argv[i], "-h") == 0) {
             mount_options_help();
-            return 0;
+            return DFS_OK;
         }
     argv[0] = name; /* for ps */
     for (size_t i = 0; i < sizeof places / sizeof places[0]; i++) {
@@ -39,7 +39,7 @@ int cli_mount(int argc, char **argv)
             break;
     }
     (void)fprintf(stderr, "dfs: mount: cannot run mount.dfs: %s; install the package dfs-mount\n", strerror(errno));
-    return dfs_status_exit_code(DFS_IO);
+    return DFS_IO;
 }
 
 /* dfs umount ------------------------------------------------------------------------------------------------------- */
@@ -74,12 +74,12 @@ static int sync_mount(const char *place)
     return WEXITSTATUS(state);
 }
 
-static int unmount(const char *place, bool is_lazy, const struct mount_entry *entry)
+static enum dfs_status unmount(const char *place, bool is_lazy, const struct mount_entry *entry)
 {
     const bool writes_behind = entry->writes_behind || mount_behind_flag_is_set(entry->owner, entry->device);
     const int error = writes_behind && !is_lazy ? sync_mount(place) : 0;
     struct dfs_why why;
-    int rc = 0;
+    enum dfs_status rc = DFS_OK;
 
     if (error == ETIMEDOUT) {
         rc = cli_fail("umount", DFS_IO, "cannot confirm that write-behind has stored all changes; see the mount's log");
@@ -92,7 +92,7 @@ static int unmount(const char *place, bool is_lazy, const struct mount_entry *en
     return rc;
 }
 
-int cli_umount(int argc, char **argv)
+enum dfs_status cli_umount(int argc, char **argv)
 {
     struct mount_entry entry;
     struct cli_options cli;
@@ -100,14 +100,13 @@ int cli_umount(int argc, char **argv)
     struct dfs_why why;
     char *place;
     int at;
-    int rc;
+    enum dfs_status rc;
 
     cli_options_init(&cli, "umount", umount_list, sizeof umount_list / sizeof umount_list[0]);
     while ((at = cli_options_next(&cli, argc, argv)) >= 0)
         is_lazy = is_lazy || at == LAZY;
-    rc = at == DFS_OPTIONS_BAD ? dfs_status_exit_code(DFS_BAD_USAGE)
-                               : cli_check_arguments(&cli, 1, 1, "argument MOUNTPOINT");
-    if (rc >= 0)
+    rc = at == DFS_OPTIONS_BAD ? DFS_BAD_USAGE : cli_check_arguments(&cli, 1, 1, "argument MOUNTPOINT");
+    if (rc != DFS_OK)
         return rc;
     place = mount_place(cli.options.arguments[0], &why);
     if (place == NULL)

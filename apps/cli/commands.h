@@ -13,11 +13,11 @@ struct cli_command {
     const char *name;  /* "put", "node drain" */
     const char *usage; /* what follows "dfs NAME " */
     const char *help;
-    int (*run)(int argc, char **argv); /* argv[0] is the last word of the name; returns the exit code */
-    const char *absent;                /* explains NOT_FOUND; NULL: the status's own text */
-    bool refuses_empty;                /* an empty argument, as from an unset variable, would mean the whole cluster */
-    bool needs_login;                  /* it talks to data or auth servers, so root on a control host needs one too */
-    const char *note;                  /* ends its help; may be NULL */
+    enum dfs_status (*run)(int argc, char **argv); /* argv[0] is the last word of the name; returns the exit code */
+    const char *absent;                            /* explains NOT_FOUND; NULL: the status's own text */
+    bool refuses_empty; /* an empty argument, as from an unset variable, would mean the whole cluster */
+    bool needs_login;   /* it talks to data or auth servers, so root on a control host needs one too */
+    const char *note;   /* ends its help; may be NULL */
 
     /* Of a group. */
     const char *fallback; /* the subcommand if none is given; NULL: one is required; "": the group has a use itself */

@@ -20,8 +20,9 @@ static int dispatch(int argc, char **argv)
     }
     const struct cli_command *subcommand = argc > 1 ? cli_find_subcommand(command, argv[1]) : NULL;
 
-    return subcommand != NULL && subcommand->run != NULL ? subcommand->run(argc - 1, argv + 1)
-                                                         : command->run(argc, argv);
+    if (subcommand != NULL && subcommand->run != NULL)
+        return cli_exit_code(subcommand->run(argc - 1, argv + 1));
+    return cli_exit_code(command->run(argc, argv));
 }
 
 static int run(int argc, char **argv)

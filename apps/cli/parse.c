@@ -47,7 +47,7 @@ static const struct cli_command *typed_subcommand(const struct cli_options *cli)
 [[noreturn]] static void show_help(struct cli_options *cli, int argc, char **argv)
 {
     const bool is_letter = cli->options.is_letter;
-    int rc = 0;
+    enum dfs_status rc = DFS_OK;
 
     while (dfs_options_next(&cli->options, argc, argv) >= 0)
         continue;
@@ -58,7 +58,7 @@ static const struct cli_command *typed_subcommand(const struct cli_options *cli)
                    CLI_OPTIONS_COMMON);
     if (is_letter && cli->options.arguments_count > (subcommand != NULL))
         rc = cli_bad_usage(cli, "-h only shows the help; nothing was done");
-    exit(dfs_output_end("dfs", rc));
+    exit(dfs_output_end("dfs", cli_exit_code(rc)));
 }
 
 static bool check_options(const struct cli_options *cli, const struct cli_command *subcommand)
@@ -131,7 +131,7 @@ int cli_options_next(struct cli_options *cli, int argc, char **argv)
     return at == DFS_OPTIONS_END && !(take_subcommand(cli) && check_empty(cli)) ? DFS_OPTIONS_BAD : at;
 }
 
-int cli_group(int argc, char **argv)
+enum dfs_status cli_group(int argc, char **argv)
 {
     static const struct dfs_option list[] = {CLI_OPTIONS};
     struct cli_options cli;
@@ -140,5 +140,5 @@ int cli_group(int argc, char **argv)
     const int at = cli_options_next(&cli, argc, argv);
 
     DFS_ASSERT(at == DFS_OPTIONS_BAD);
-    return dfs_status_exit_code(DFS_BAD_USAGE);
+    return DFS_BAD_USAGE;
 }

@@ -81,8 +81,8 @@ enum dfs_status cli_session_connect(struct cli_session *session, struct lib_acco
 }
 
 /* Prints why there is no connection. */
-static int open_account(struct cli_session *session, struct lib_account *account, const struct cli_options *cli,
-                        bool wants_token, const char *what)
+static enum dfs_status open_account(struct cli_session *session, struct lib_account *account,
+                                    const struct cli_options *cli, bool wants_token, const char *what)
 {
     const struct dfs_connect_options options = {
         .size = sizeof options, .profile = cli->profile, .parallel = (uint32_t)cli->parallel};
@@ -92,7 +92,7 @@ static int open_account(struct cli_session *session, struct lib_account *account
 
     if (status != DFS_OK) {
         (void)fprintf(stderr, "dfs: %s\n", fault.words);
-        return dfs_status_exit_code(DFS_BAD_CONFIG);
+        return DFS_BAD_CONFIG;
     }
     account->no_login = !wants_token;
     account->deadline = cli->deadline;
@@ -102,21 +102,22 @@ static int open_account(struct cli_session *session, struct lib_account *account
     if (status == DFS_OK && account->learned.map.meta.count == 0)
         status = resolve(profile, "metadata", profile->metadata, account->meta_at);
     if (status != DFS_OK)
-        return dfs_status_exit_code(status);
+        return status;
     if (wants_token && lib_account_need_login(account, &fault) != DFS_OK)
         return cli_fail(what, fault.status, fault.words);
     status = cli_session_connect(session, account, &fault);
     if (status != DFS_OK)
         (void)fprintf(stderr, "dfs: %s: %s\n", profile->file, fault.words);
-    return dfs_status_exit_code(status);
+    return status;
 }
 
-int cli_session_open(struct cli_session *session, const struct cli_options *cli, bool wants_token, const char *what)
+enum dfs_status cli_session_open(struct cli_session *session, const struct cli_options *cli, bool wants_token,
+                                 const char *what)
 {
     if (wants_token && !cli_running()->command->needs_login && cli_host_session_is_default(cli, SERVICE_CONFIG_DIR))
         return cli_host_session_administer(SERVICE_CONFIG_DIR, cli->deadline, what, session);
     struct lib_account *account = dfs_alloc_zero(sizeof *account);
-    int rc;
+    enum dfs_status rc;
 
     *session = (struct cli_session){.dfs = NULL};
     rc = open_account(session, account, cli, wants_token, what);
@@ -124,7 +125,7 @@ int cli_session_open(struct cli_session *session, const struct cli_options *cli,
     account->profile = (struct dfs_profile){.file = NULL};
     lib_account_close(account);
     dfs_free(account);
-    if (rc != 0)
+    if (rc != DFS_OK)
         cli_session_close(session);
     return rc;
 }
@@ -225,7 +226,7 @@ void cli_session_wait(struct cli_session *session, struct cli_job *job)
     }
 }
 
-int cli_session_end(struct cli_session *session, struct cli_job *job, const char *what)
+enum dfs_status cli_session_end(struct cli_session *session, struct cli_job *job, const char *what)
 {
     const struct dfs_fault *fault = &job->result.fault;
 
@@ -234,7 +235,7 @@ int cli_session_end(struct cli_session *session, struct cli_job *job, const char
         (void)cli_fail(what, fault->status, fault->words);
     if (fault->status == DFS_UNREACHABLE && !session->quiet)
         local_advise_start(session->profile.file);
-    return dfs_status_exit_code(fault->status);
+    return fault->status;
 }
 
 void cli_session_start(struct cli_session *session, struct cli_job *job, enum dfs_client_command code,
@@ -244,8 +245,9 @@ void cli_session_start(struct cli_session *session, struct cli_job *job, enum df
     job->id = lib_start_command(session->dfs, code, argument, take, ctx, cli_job_done, job);
 }
 
-int cli_session_do(struct cli_session *session, const char *what, enum dfs_client_command code, const void *argument,
-                   void (*take)(void *ctx, const struct dfs_client_result *result), void *ctx)
+enum dfs_status cli_session_do(struct cli_session *session, const char *what, enum dfs_client_command code,
+                               const void *argument, void (*take)(void *ctx, const struct dfs_client_result *result),
+                               void *ctx)
 {
     struct cli_job job;
 
@@ -263,7 +265,7 @@ struct dfs_fault cli_session_find_folder(struct cli_session *session, const char
     return job.result.fault;
 }
 
-int cli_session_unmatched(struct cli_session *session, const char *prefix, bool must_exist)
+enum dfs_status cli_session_unmatched(struct cli_session *session, const char *prefix, bool must_exist)
 {
     const char *command = cli_running()->command->name;
     const size_t bytes = strlen(prefix);
@@ -271,7 +273,7 @@ int cli_session_unmatched(struct cli_session *session, const char *prefix, bool 
     struct dfs_why why;
 
     if (bytes == 0 || bytes > DFS_PATH_BYTES_MAX || session->interrupts > 0)
-        return 0;
+        return DFS_OK;
     cli_nearest_path(prefix, near);
     if (strlen(near) + (prefix[bytes - 1] == '/') != bytes)
         dfs_why_set(&why, "nothing matches \"%s\"; did you mean \"%s\"?", dfs_quote_text(prefix).text,
@@ -279,9 +281,9 @@ int cli_session_unmatched(struct cli_session *session, const char *prefix, bool 
     else if (cli_session_find_folder(session, near).status != DFS_OK)
         dfs_why_set(&why, "nothing matches \"%s\"", dfs_quote_text(prefix).text);
     else
-        return 0;
+        return DFS_OK;
     (void)fprintf(stderr, "dfs: %s: %s: %s\n", command, must_exist ? "NOT_FOUND" : "warning", why.text);
-    return must_exist ? dfs_status_exit_code(DFS_NOT_FOUND) : 0;
+    return must_exist ? DFS_NOT_FOUND : DFS_OK;
 }
 
 /* Login ------------------------------------------------------------------------------------------------------------ */
@@ -303,15 +305,15 @@ static void take_token(void *ctx, const struct dfs_client_result *result)
     token->expires_s = message->expires_s;
 }
 
-int cli_session_login(struct cli_session *session, const char *user, const char *password, const char *what)
+enum dfs_status cli_session_login(struct cli_session *session, const char *user, const char *password, const char *what)
 {
     const struct dfs_client_login login = {.user = user, .password = password};
     struct token token = {.expires_s = 0};
     struct dfs_why why;
     json_t *keys;
-    int rc = cli_session_do(session, what, DFS_CLIENT_LOGIN, &login, take_token, &token);
+    enum dfs_status rc = cli_session_do(session, what, DFS_CLIENT_LOGIN, &login, take_token, &token);
 
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     keys =
         json_pack("{s:s, s:s, s:I}", "user", user, "token", token.text, "token_expires_s", (json_int_t)token.expires_s);
@@ -345,7 +347,7 @@ void cli_session_keep_login(struct cli_session *session)
     profile->login[0] = '\0';
     /* A cluster may refuse refresh credentials. The login then expires with its token, as `dfs login` reports. */
     session->quiet = true;
-    if (cli_session_do(session, "LOGIN", DFS_CLIENT_KEEP, NULL, take_credential, profile) != 0 ||
+    if (cli_session_do(session, "LOGIN", DFS_CLIENT_KEEP, NULL, take_credential, profile) != DFS_OK ||
         dfs_profile_change(profile->file, json_pack("{s:s}", "login", profile->login), &why) != DFS_OK)
         profile->login[0] = '\0';
     session->quiet = false;

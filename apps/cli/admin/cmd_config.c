@@ -36,7 +36,7 @@ struct command {
 
 /* Arguments. These return -1, or the exit code. -------------------------------------------------------------------- */
 
-static int refuse_name(const struct cli_options *cli, const char *name)
+static enum dfs_status refuse_name(const struct cli_options *cli, const char *name)
 {
     static const char *const files[] = {"auth.json", "meta.json", "the data servers' files", "client profiles"};
     const unsigned roles = strcmp(name, "require_sealed") == 0 ? DFS_FOR_CLIENT : dfs_config_key_roles(name);
@@ -49,13 +49,15 @@ static int refuse_name(const struct cli_options *cli, const char *name)
     for (unsigned bit = 0; bit < sizeof files / sizeof files[0]; bit++)
         if ((roles >> bit & 1) != 0)
             dfs_conf_text_add(&where, "%s%s", where.count == 0 ? "" : roles >> bit == 1 ? " and " : ", ", files[bit]);
-    const int rc = cli_bad_usage(cli, "%s is not stored in the cluster; it is set only in %s", name, where.bytes);
+    const enum dfs_status rc =
+        cli_bad_usage(cli, "%s is not stored in the cluster; it is set only in %s", name, where.bytes);
 
     dfs_conf_text_close(&where);
     return rc;
 }
 
-static int take_name(const struct cli_options *cli, const char *typed, size_t count, struct command *command)
+static enum dfs_status take_name(const struct cli_options *cli, const char *typed, size_t count,
+                                 struct command *command)
 {
     char name[DFS_QUOTED_BYTES] = "";
 
@@ -66,7 +68,7 @@ static int take_name(const struct cli_options *cli, const char *typed, size_t co
             command->row = dfs_keytable_find(&dfs_settings_table, name);
     if (strcmp(name, recipient_row.name) == 0)
         command->row = &recipient_row;
-    return command->row != NULL ? -1 : refuse_name(cli, name);
+    return command->row != NULL ? DFS_OK : refuse_name(cli, name);
 }
 
 static enum dfs_status parse_value(struct command *command, const char *typed, struct dfs_why *ret_why)
@@ -80,7 +82,7 @@ static enum dfs_status parse_value(struct command *command, const char *typed, s
 }
 
 /* NAME VALUE or NAME=VALUE. The value may be several words. */
-static int take_assignment(const struct cli_options *cli, struct command *command)
+static enum dfs_status take_assignment(const struct cli_options *cli, struct command *command)
 {
     struct dfs_conf_text text = {0};
     struct dfs_why why;
@@ -93,7 +95,7 @@ static int take_assignment(const struct cli_options *cli, struct command *comman
     const size_t count = strcspn(text.bytes, " =");
     const char *value = text.bytes + count + strspn(text.bytes + count, " =");
     text.bytes[text.count - 1] = '\0'; /* the last blank */
-    int rc = take_name(cli, text.bytes, count, command);
+    enum dfs_status rc = take_name(cli, text.bytes, count, command);
 
     if (command->row != NULL && value[0] == '\0')
         rc = cli_bad_usage(cli, "missing argument VALUE; to remove the setting, run: dfs config unset %s",
@@ -104,7 +106,7 @@ static int take_assignment(const struct cli_options *cli, struct command *comman
     return rc;
 }
 
-static int take_arguments(const struct cli_options *cli, struct command *command)
+static enum dfs_status take_arguments(const struct cli_options *cli, struct command *command)
 {
     const int verb = dfs_words_find(VERBS, cli->subcommand);
 
@@ -113,9 +115,9 @@ static int take_arguments(const struct cli_options *cli, struct command *command
         return cli_check_arguments(cli, 0, 1, "list");
     if (verb == VERB_SET)
         return take_assignment(cli, command);
-    const int rc = cli_check_arguments(cli, 2, 2, "argument NAME");
+    const enum dfs_status rc = cli_check_arguments(cli, 2, 2, "argument NAME");
 
-    return rc >= 0 ? rc : take_name(cli, cli->options.arguments[1], strlen(cli->options.arguments[1]), command);
+    return rc != DFS_OK ? rc : take_name(cli, cli->options.arguments[1], strlen(cli->options.arguments[1]), command);
 }
 
 /* Requests --------------------------------------------------------------------------------------------------------- */
@@ -164,12 +166,12 @@ static void take_settings(void *ctx, const struct dfs_client_result *result)
         (void)json_array_append_new(command->settings, recipient_json(done->backup_recipient));
 }
 
-static int request(const struct cli_options *cli, struct command *command)
+static enum dfs_status request(const struct cli_options *cli, struct command *command)
 {
     struct cli_session session;
-    int rc = cli_session_open(&session, cli, true, "CONFIG");
+    enum dfs_status rc = cli_session_open(&session, cli, true, "CONFIG");
 
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     if (command->row != NULL && command->verb != VERB_GET) {
         const struct dfs_m_set_setting change = {.name = dfs_text_of(command->row->name),
@@ -179,9 +181,9 @@ static int request(const struct cli_options *cli, struct command *command)
 
         rc = cli_session_do(&session, "CONFIG", DFS_CLIENT_SET_SETTING, &change, NULL, NULL);
     }
-    if (rc == 0)
+    if (rc == DFS_OK)
         rc = cli_session_do(&session, "CONFIG", DFS_CLIENT_SETTINGS, NULL, take_settings, command);
-    if (rc == 0 && json_array_size(command->settings) == 0)
+    if (rc == DFS_OK && json_array_size(command->settings) == 0)
         rc = cli_fail("CONFIG", DFS_NOT_FOUND, "the metadata server does not have this setting; upgrade it");
     cli_session_close(&session);
     return rc;
@@ -283,7 +285,7 @@ static void print(const struct command *command, bool is_json)
         print_change(shown);
 }
 
-int cli_config(int argc, char **argv)
+enum dfs_status cli_config(int argc, char **argv)
 {
     enum { APPLY, YES };
     static const struct dfs_option list[] = {
@@ -301,18 +303,18 @@ int cli_config(int argc, char **argv)
     while ((at = cli_options_next(&cli, argc, argv)) >= 0)
         given[at] = true;
     if (at == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
+        return DFS_BAD_USAGE;
     if (cli_is(&cli, "recommend"))
         return cli_config_recommend(&cli, given[APPLY], given[YES]);
-    int rc = take_arguments(&cli, &command);
+    enum dfs_status rc = take_arguments(&cli, &command);
 
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     command.settings = json_array();
     rc = request(&cli, &command);
-    if (rc == 0)
+    if (rc == DFS_OK)
         print(&command, cli.json);
-    if (rc == 0 && command.verb == VERB_SET && command.row != NULL)
+    if (rc == DFS_OK && command.verb == VERB_SET && command.row != NULL)
         warn(&command);
     json_decref(command.settings);
     return rc;

@@ -110,7 +110,7 @@ static void take_servers(void *ctx, const struct dfs_client_result *result)
 }
 
 /* Enables these features, if any, and updates the report. Returns the exit code. */
-static int request(struct cli_session *session, uint32_t enable, struct report *report)
+static enum dfs_status request(struct cli_session *session, uint32_t enable, struct report *report)
 {
     return cli_session_do(session, WHAT, DFS_CLIENT_FEATURES, &(struct dfs_m_features){.enable = enable}, take_features,
                           report);
@@ -184,8 +184,8 @@ static void print_report(const struct report *report)
 /* The command ------------------------------------------------------------------------------------------------------ */
 
 /* The stream with two servers is the only choice. All other features begin by themselves. */
-static int enable(const struct cli_options *cli, struct cli_session *session, const struct feature *feature, bool yes,
-                  struct report *report)
+static enum dfs_status enable(const struct cli_options *cli, struct cli_session *session, const struct feature *feature,
+                              bool yes, struct report *report)
 {
     struct dfs_why why;
 
@@ -197,14 +197,14 @@ static int enable(const struct cli_options *cli, struct cli_session *session, co
                                   "that with --yes. This cannot be undone");
     }
     if ((report->enabled & feature->bit) != 0)
-        return 0;
+        return DFS_OK;
     dfs_why_set(&why, "%s is not enabled yet; %s. To see which servers to upgrade, run: dfs features", feature->name,
                 feature->begins);
     return cli_fail(WHAT, DFS_REFUSED, why.text);
 }
 
 /* Returns -1, or the exit code. */
-static int find_feature(const struct cli_options *cli, const char *name, const struct feature **ret_feature)
+static enum dfs_status find_feature(const struct cli_options *cli, const char *name, const struct feature **ret_feature)
 {
     const char *names[FEATURES_COUNT];
 
@@ -212,7 +212,7 @@ static int find_feature(const struct cli_options *cli, const char *name, const s
         names[i] = features[i].name;
         if (strcmp(name, names[i]) == 0) {
             *ret_feature = &features[i];
-            return -1;
+            return DFS_OK;
         }
     }
     return cli_bad_usage(cli, "unknown feature \"%s\"%s", dfs_quote_text(name).text,
@@ -224,7 +224,7 @@ static const struct dfs_option features_list[] = {
     CLI_OPTIONS,
 };
 
-int cli_features(int argc, char **argv)
+enum dfs_status cli_features(int argc, char **argv)
 {
     const struct feature *feature = &features[0];
     struct cli_session session;
@@ -236,28 +236,28 @@ int cli_features(int argc, char **argv)
     while ((at = cli_options_next(&cli, argc, argv)) >= 0)
         yes = true;
     if (at == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
+        return DFS_BAD_USAGE;
     const bool enables = cli_is(&cli, "enable");
-    int rc = cli_check_arguments(&cli, 0, enables ? 2 : 1, "enable");
+    enum dfs_status rc = cli_check_arguments(&cli, 0, enables ? 2 : 1, "enable");
 
-    if (rc < 0 && cli.options.arguments_count > 1)
+    if (rc == DFS_OK && cli.options.arguments_count > 1)
         rc = find_feature(&cli, cli.options.arguments[1], &feature);
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     rc = cli_session_open(&session, &cli, true, WHAT);
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     struct report report = {.json = json_object()};
 
     rc = request(&session, 0, &report);
-    if (rc == 0)
+    if (rc == DFS_OK)
         rc = cli_session_do(&session, WHAT, DFS_CLIENT_HEALTH, NULL, take_servers, &report);
-    if (rc == 0 && enables)
+    if (rc == DFS_OK && enables)
         rc = enable(&cli, &session, feature, yes, &report);
     cli_session_close(&session);
-    if (rc == 0 && cli.json)
+    if (rc == DFS_OK && cli.json)
         cli_print_json(json_incref(report.json));
-    else if (rc == 0)
+    else if (rc == DFS_OK)
         print_report(&report);
     json_decref(report.json);
     return rc;

@@ -182,11 +182,11 @@ static void print_fsck(struct cli_session *session, const struct fsck *fsck)
         print_deep(&fsck->deep);
 }
 
-static int check_prefix(struct cli_session *session, const char *prefix, struct fsck *fsck,
-                        struct cli_progress *progress)
+static enum dfs_status check_prefix(struct cli_session *session, const char *prefix, struct fsck *fsck,
+                                    struct cli_progress *progress)
 {
     char what[DFS_PATH_BYTES_MAX + 16];
-    int rc;
+    enum dfs_status rc;
 
     (void)snprintf(what, sizeof what, "FSCK %s", prefix);
     fsck->after[0] = '\0';
@@ -196,7 +196,7 @@ static int check_prefix(struct cli_session *session, const char *prefix, struct 
         fsck->more = false;
         rc = cli_session_do(session, what, DFS_CLIENT_FSCK, &ask, take_fsck, fsck);
         cli_progress_count(progress, "files checked", fsck->files, DFS_SIZE_UNKNOWN);
-    } while (rc == 0 && fsck->more && session->interrupts == 0);
+    } while (rc == DFS_OK && fsck->more && session->interrupts == 0);
     return rc;
 }
 
@@ -205,8 +205,8 @@ static void take_is_past(void *ctx, const struct dfs_client_result *result)
     *(bool *)ctx = result->status == DFS_OK && ((const struct dfs_m_looked *)result->message)->pasts_count > 0;
 }
 
-static int check_snapshot(struct cli_session *session, const struct tree_snapshot *snapshot, struct fsck *fsck,
-                          struct cli_progress *progress)
+static enum dfs_status check_snapshot(struct cli_session *session, const struct tree_snapshot *snapshot,
+                                      struct fsck *fsck, struct cli_progress *progress)
 {
     char index[2 * DFS_PATH_BYTES_MAX];
     char prefix[3 * DFS_PATH_BYTES_MAX];
@@ -226,18 +226,18 @@ static int check_snapshot(struct cli_session *session, const struct tree_snapsho
 }
 
 /* A snapshot that cannot be checked does not keep the others from being checked. */
-static int check_snapshots(struct cli_session *session, struct fsck *fsck, struct cli_progress *progress)
+static enum dfs_status check_snapshots(struct cli_session *session, struct fsck *fsck, struct cli_progress *progress)
 {
     struct tree_snapshots snapshots;
-    int worst = tree_snapshots(&(struct remote){session, NULL}, NULL, &snapshots) == DFS_OK
-                    ? 0
-                    : fault_report("SNAPSHOTS", "/");
+    enum dfs_status worst = tree_snapshots(&(struct remote){session, NULL}, NULL, &snapshots) == DFS_OK
+                                ? DFS_OK
+                                : fault_report("SNAPSHOTS", "/");
 
-    for (size_t i = 0; session->interrupts == 0 && (worst == 0 || session->reported_at == 0) && i < snapshots.count;
-         i++) {
-        const int rc = check_snapshot(session, &snapshots.at[i], fsck, progress);
+    for (size_t i = 0;
+         session->interrupts == 0 && (worst == DFS_OK || session->reported_at == 0) && i < snapshots.count; i++) {
+        const enum dfs_status rc = check_snapshot(session, &snapshots.at[i], fsck, progress);
 
-        worst = rc > worst ? rc : worst;
+        worst = cli_worse(worst, rc);
     }
     tree_snapshots_close(&snapshots);
     return worst;
@@ -246,7 +246,7 @@ static int check_snapshots(struct cli_session *session, struct fsck *fsck, struc
 enum { FSCK_SNAPSHOTS, FSCK_DEEP, FSCK_RESOLVE, FSCK_KEEP, FSCK_MUST_EXIST };
 
 /* Returns an exit code, or -1 to continue. */
-static int take_options(struct cli_options *cli, struct fsck *fsck, int argc, char **argv)
+static enum dfs_status take_options(struct cli_options *cli, struct fsck *fsck, int argc, char **argv)
 {
     static const struct dfs_option list[] = {
         [FSCK_SNAPSHOTS] = {"snapshots", 0, NULL, "also check every file of every snapshot"},
@@ -255,39 +255,40 @@ static int take_options(struct cli_options *cli, struct fsck *fsck, int argc, ch
         [FSCK_KEEP] = {"keep", 0, "SERVER", "with --resolve: replace the replicas that differ from this data server's"},
         [FSCK_MUST_EXIST] = CLI_OPTION_MUST_EXIST,
         CLI_OPTIONS};
-    int rc;
+    int at;
+    enum dfs_status rc;
 
     cli_options_init(cli, "fsck", list, sizeof list / sizeof list[0]);
-    while ((rc = cli_options_next(cli, argc, argv)) >= 0) {
-        fsck->with_snapshots |= rc == FSCK_SNAPSHOTS;
-        fsck->is_deep |= rc == FSCK_DEEP;
-        fsck->resolves |= rc == FSCK_RESOLVE;
-        fsck->must_exist |= rc == FSCK_MUST_EXIST;
-        if (rc == FSCK_KEEP)
+    while ((at = cli_options_next(cli, argc, argv)) >= 0) {
+        fsck->with_snapshots |= at == FSCK_SNAPSHOTS;
+        fsck->is_deep |= at == FSCK_DEEP;
+        fsck->resolves |= at == FSCK_RESOLVE;
+        fsck->must_exist |= at == FSCK_MUST_EXIST;
+        if (at == FSCK_KEEP)
             fsck->keep = cli->options.value;
     }
-    if (rc == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
+    if (at == DFS_OPTIONS_BAD)
+        return DFS_BAD_USAGE;
     if (fsck->keep != NULL && !fsck->resolves)
         return cli_bad_usage(cli, "--keep requires --resolve");
     rc = cli_check_arguments(cli, fsck->keep != NULL, 1, "argument PREFIX");
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     if (cli->options.arguments_count == 1)
         fsck->prefix = cli_path(cli->options.arguments[0]);
     if (fsck->with_snapshots && fsck->prefix[0] != '\0')
         return cli_bad_usage(cli, "--snapshots takes no PREFIX; for one snapshot, name DIR/.snapshots/NAME");
-    return -1;
+    return DFS_OK;
 }
 
 /* Replaces the disputes among the findings with the present ones, which include those of old versions. */
-static int list_disputes(struct cli_session *session, struct fsck *fsck)
+static enum dfs_status list_disputes(struct cli_session *session, struct fsck *fsck)
 {
     const struct dfs_m_findings request = {.prefix = dfs_text_of(fsck->prefix)};
     json_t *earlier = fsck->findings;
 
     if (fsck->is_deep && !fsck->resolves)
-        return 0;
+        return DFS_OK;
     fsck->findings = json_array();
     const enum dfs_status status = cli_findings_read(session, request, fsck->findings);
 
@@ -296,7 +297,7 @@ static int list_disputes(struct cli_session *session, struct fsck *fsck)
             (void)json_array_append(fsck->findings, json_array_get(earlier, i));
     }
     json_decref(earlier);
-    return status == DFS_OK ? 0 : fault_report("FSCK", fsck->prefix);
+    return status == DFS_OK ? DFS_OK : fault_report("FSCK", fsck->prefix);
 }
 
 static bool has_problem(const struct fsck *fsck)
@@ -305,46 +306,47 @@ static bool has_problem(const struct fsck *fsck)
            fsck->deep.corrupt + fsck->deep.unverified + fsck->deep.differing > 0;
 }
 
-static int check_and_report(struct cli_session *session, struct fsck *fsck, const char *what, bool as_json)
+static enum dfs_status check_and_report(struct cli_session *session, struct fsck *fsck, const char *what, bool as_json)
 {
     struct cli_progress progress;
 
     cli_progress_begin(&progress, true);
-    int rc = check_prefix(session, fsck->prefix, fsck, &progress);
-    const int unchecked =
-        rc == 0 && fsck->with_snapshots && session->interrupts == 0 ? check_snapshots(session, fsck, &progress) : 0;
+    enum dfs_status rc = check_prefix(session, fsck->prefix, fsck, &progress);
+    const enum dfs_status unchecked = rc == DFS_OK && fsck->with_snapshots && session->interrupts == 0
+                                          ? check_snapshots(session, fsck, &progress)
+                                          : DFS_OK;
 
     cli_progress_end(&progress);
-    if (rc == 0 && session->interrupts > 0)
+    if (rc == DFS_OK && session->interrupts > 0)
         return cli_fail(what, DFS_ABORTED, dfs_status_words(DFS_ABORTED));
-    if (rc == 0 && fsck->files == 0)
+    if (rc == DFS_OK && fsck->files == 0)
         rc = cli_session_unmatched(session, fsck->prefix, fsck->must_exist);
-    if (rc == 0)
+    if (rc == DFS_OK)
         rc = list_disputes(session, fsck);
-    if (rc == 0)
+    if (rc == DFS_OK)
         rc = cli_list_low_files(session, what, fsck->prefix, fsck->low);
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     if (as_json)
         cli_print_json(fsck_json(fsck));
     else
         print_fsck(session, fsck);
-    return unchecked != 0 ? unchecked : has_problem(fsck); /* 1: the command worked, but the answer is no */
+    return unchecked != DFS_OK ? unchecked : cli_answer(!has_problem(fsck));
 }
 
-int cli_fsck(int argc, char **argv)
+enum dfs_status cli_fsck(int argc, char **argv)
 {
     struct fsck fsck = {.prefix = ""};
     struct cli_session session;
     struct cli_options cli;
     char what[DFS_PATH_BYTES_MAX + 16];
-    int rc = take_options(&cli, &fsck, argc, argv);
+    enum dfs_status rc = take_options(&cli, &fsck, argc, argv);
 
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     (void)snprintf(what, sizeof what, "FSCK %s", fsck.prefix);
     rc = cli_session_open(&session, &cli, true, what);
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     fsck.paths = json_array();
     fsck.misplaced = json_array();
@@ -352,9 +354,9 @@ int cli_fsck(int argc, char **argv)
     fsck.findings = json_array();
     if (fsck.is_deep)
         rc = cli_deep_check(&session, fsck.prefix, &fsck.deep, fsck.findings);
-    if (rc == 0 && fsck.resolves)
+    if (rc == DFS_OK && fsck.resolves)
         rc = cli_resolve(&session, fsck.prefix, fsck.keep, &fsck.resolved);
-    if (rc == 0)
+    if (rc == DFS_OK)
         rc = check_and_report(&session, &fsck, what, cli.json);
     json_decref(fsck.paths);
     json_decref(fsck.misplaced);

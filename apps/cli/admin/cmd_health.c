@@ -24,12 +24,12 @@
 static const struct dfs_option plain_list[] = {CLI_OPTIONS};
 
 /* Reads options and arguments of a command that has only the common options. -1: go on. */
-static int take_plain(struct cli_options *cli, const char *name, int argc, char **argv, int min, int max,
-                      const char *what)
+static enum dfs_status take_plain(struct cli_options *cli, const char *name, int argc, char **argv, int min, int max,
+                                  const char *what)
 {
     cli_options_init(cli, name, plain_list, sizeof plain_list / sizeof plain_list[0]);
     if (cli_options_next(cli, argc, argv) == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
+        return DFS_BAD_USAGE;
     return cli_check_arguments(cli, min, max, what);
 }
 
@@ -81,23 +81,23 @@ static void print_explain(const char *path, json_t *blocks)
     }
 }
 
-int cli_explain(int argc, char **argv)
+enum dfs_status cli_explain(int argc, char **argv)
 {
     const char *path = NULL;
     struct explain explain = {.blocks = NULL};
     struct cli_session session;
     struct cli_options cli;
     char what[DFS_PATH_BYTES_MAX + 16];
-    int rc = take_plain(&cli, "explain", argc, argv, 1, 1, "argument PATH");
+    enum dfs_status rc = take_plain(&cli, "explain", argc, argv, 1, 1, "argument PATH");
 
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     rc = cli_take_path(&cli, cli.options.arguments[0], &path);
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     (void)snprintf(what, sizeof what, "EXPLAIN %s", path);
     rc = cli_session_open(&session, &cli, true, what);
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     explain.blocks = json_array();
     do {
@@ -106,10 +106,10 @@ int cli_explain(int argc, char **argv)
 
         explain.more = false;
         rc = cli_session_do(&session, what, DFS_CLIENT_EXPLAIN, &ask, take_explain, &explain);
-    } while (rc == 0 && explain.more && session.interrupts == 0);
-    if (rc == 0 && cli.json)
+    } while (rc == DFS_OK && explain.more && session.interrupts == 0);
+    if (rc == DFS_OK && cli.json)
         cli_print_json(json_pack("{s:s, s:O}", "path", path, "blocks", explain.blocks));
-    else if (rc == 0)
+    else if (rc == DFS_OK)
         print_explain(path, explain.blocks);
     json_decref(explain.blocks);
     cli_session_close(&session);
@@ -440,7 +440,7 @@ static void print_health(json_t *health)
 #define STATUS_CLOSE_NS DFS_SECONDS
 
 /* The session has just used its access token as an administrator. */
-static int print_page_token(const struct cli_session *session, bool as_json)
+static enum dfs_status print_page_token(const struct cli_session *session, bool as_json)
 {
     const struct dfs_profile *profile = &session->profile;
     struct dfs_conf_text token = {0};
@@ -457,7 +457,7 @@ static int print_page_token(const struct cli_session *session, bool as_json)
     else
         (void)printf("%s\n", token.bytes);
     dfs_conf_text_close(&token);
-    return 0;
+    return DFS_OK;
 }
 
 enum { STATUS_OPTION_TIMEOUT, STATUS_OPTION_PAGE_TOKEN, STATUS_OPTION_CONFIG_DIR };
@@ -472,8 +472,8 @@ static const struct dfs_option status_list[] = {
 };
 
 /* Sets cli->deadline. Returns an exit code, or -1 to continue. */
-static int take_status_options(struct cli_options *cli, int argc, char **argv, bool *ret_wants_token,
-                               const char **ret_config_dir)
+static enum dfs_status take_status_options(struct cli_options *cli, int argc, char **argv, bool *ret_wants_token,
+                                           const char **ret_config_dir)
 {
     const char *timeout = STATUS_TIMEOUT;
     int64_t timeout_ns = 0;
@@ -490,7 +490,7 @@ static int take_status_options(struct cli_options *cli, int argc, char **argv, b
             *ret_wants_token = true;
     }
     if (at == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
+        return DFS_BAD_USAGE;
     if (*ret_wants_token && *ret_config_dir != NULL)
         return cli_bad_usage(cli, "--page-token needs a login; omit --config-dir");
     if (dfs_duration_parse(timeout, &timeout_ns, &why) != DFS_OK)
@@ -502,7 +502,8 @@ static int take_status_options(struct cli_options *cli, int argc, char **argv, b
 }
 
 /* `config_dir`: of the host whose certificate the session uses, or NULL. */
-static int read_health(struct cli_session *session, const char *config_dir, bool as_json, struct status *status)
+static enum dfs_status read_health(struct cli_session *session, const char *config_dir, bool as_json,
+                                   struct status *status)
 {
     struct cli_job job;
 
@@ -512,13 +513,13 @@ static int read_health(struct cli_session *session, const char *config_dir, bool
     const bool is_outage =
         fault->status == DFS_UNAVAILABLE || fault->status == DFS_UNREACHABLE || fault->status == DFS_TIMEOUT;
     json_t *findings = cli_agent_findings(config_dir != NULL ? config_dir : SERVICE_CONFIG_DIR);
-    int rc = dfs_status_exit_code(fault->status);
+    enum dfs_status rc = fault->status;
 
     if (is_outage && json_array_size(findings) > 0)
         cli_print_status_failure(fault, findings, config_dir != NULL, as_json);
     else
         rc = cli_session_end(session, &job, "STATUS");
-    if (rc == 0 && config_dir != NULL && json_array_size(findings) > 0)
+    if (rc == DFS_OK && config_dir != NULL && json_array_size(findings) > 0)
         (void)json_object_set(status->health, "agent_findings", findings);
     json_decref(findings);
     return rc;
@@ -533,16 +534,16 @@ static void test_connections(struct cli_session *session, dfs_time_ns deadline, 
         cli_standby_reach_report(&status->reach, status->health);
 }
 
-int cli_status(int argc, char **argv)
+enum dfs_status cli_status(int argc, char **argv)
 {
     struct cli_session session;
     struct cli_options cli;
     struct status status = {.health = NULL};
     bool wants_token = false;
     const char *config_dir = NULL;
-    int rc = take_status_options(&cli, argc, argv, &wants_token, &config_dir);
+    enum dfs_status rc = take_status_options(&cli, argc, argv, &wants_token, &config_dir);
 
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     dfs_deadline_set(cli.deadline,
                      "dfs: STATUS: TIMEOUT: timed out reading the profile or resolving its host names; "
@@ -553,26 +554,27 @@ int cli_status(int argc, char **argv)
     rc = config_dir != NULL ? cli_host_session_begin(config_dir, cli.deadline, "STATUS", &session)
                             : cli_session_open(&session, &cli, true, "STATUS");
     dfs_deadline_clear();
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     rc = read_health(&session, config_dir, cli.json, &status);
     json_t *health = status.health;
 
-    if (rc == 0 && !wants_token)
+    if (rc == DFS_OK && !wants_token)
         rc = cli_services_read(&session, health);
-    if (rc == 0 && !wants_token)
+    if (rc == DFS_OK && !wants_token)
         test_connections(&session, cli.deadline, &status);
-    if (rc == 0 && wants_token)
+    if (rc == DFS_OK && wants_token)
         rc = print_page_token(&session, cli.json);
-    else if (rc == 0 && cli.json)
+    else if (rc == DFS_OK && cli.json)
         cli_print_json(json_incref(health));
-    else if (rc == 0)
+    else if (rc == DFS_OK)
         print_health(health);
-    if (rc == 0 && !wants_token && json_array_size(json_object_get(health, "checks")) > 0)
-        rc = 1; /* the command worked, but the answer is no */
+    if (rc == DFS_OK && !wants_token && json_array_size(json_object_get(health, "checks")) > 0)
+        rc = CLI_ANSWER_NO; /* the command worked, but the answer is no */
     json_decref(health);
     if (dfs_output_flush()) /* otherwise main reports the lost output */
-        dfs_deadline_set(dfs_time_add(dfs_time_max(cli.deadline, dfs_real_mono()), STATUS_CLOSE_NS), "", rc);
+        dfs_deadline_set(dfs_time_add(dfs_time_max(cli.deadline, dfs_real_mono()), STATUS_CLOSE_NS), "",
+                         cli_exit_code(rc));
     cli_session_close(&session);
     dfs_deadline_clear();
     return rc;

@@ -112,20 +112,20 @@ static const struct server *find(const struct view *view, const char *typed)
     return NULL;
 }
 
-static int hand_over(struct view *view, const struct server *target)
+static enum dfs_status hand_over(struct view *view, const struct server *target)
 {
     struct cli_session *session = &view->session;
 
     if (!view->is_shared)
         return cli_fail(WHAT, DFS_REFUSED, "there is no standby until the cluster has three control hosts");
-    int rc = cli_session_do(session, WHAT, DFS_CLIENT_HAND_OVER, &(struct dfs_m_hand_over){.node = target->node}, NULL,
-                            NULL);
+    enum dfs_status rc = cli_session_do(session, WHAT, DFS_CLIENT_HAND_OVER,
+                                        &(struct dfs_m_hand_over){.node = target->node}, NULL, NULL);
     const dfs_time_ns until = dfs_time_add(dfs_real_mono(), PATIENCE_NS);
 
-    if (rc == 0 && isatty(STDERR_FILENO) == 1)
+    if (rc == DFS_OK && isatty(STDERR_FILENO) == 1)
         (void)fprintf(stderr, "waiting for %s to take over\n", dfs_quote_text(target->name).text);
     session->reported_at = dfs_real_mono(); /* a moment without a leader is expected */
-    while (rc == 0 && !dfs_id_equal(&view->leader, &target->node)) {
+    while (rc == DFS_OK && !dfs_id_equal(&view->leader, &target->node)) {
         if (session->interrupts > 0)
             return cli_fail(WHAT, DFS_ABORTED, "interrupted; the transfer continues");
         if (dfs_real_mono() >= until)
@@ -136,26 +136,26 @@ static int hand_over(struct view *view, const struct server *target)
     return rc;
 }
 
-static int run(const struct cli_options *cli, struct view *view)
+static enum dfs_status run(const struct cli_options *cli, struct view *view)
 {
-    int rc = cli_session_do(&view->session, WHAT, DFS_CLIENT_HOSTS, NULL, take_hosts, view);
+    enum dfs_status rc = cli_session_do(&view->session, WHAT, DFS_CLIENT_HOSTS, NULL, take_hosts, view);
 
-    if (rc == 0)
+    if (rc == DFS_OK)
         rc = cli_session_do(&view->session, WHAT, DFS_CLIENT_HEALTH, NULL, take_health, view);
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     const bool is_named = cli->options.arguments_count > 1;
     const struct server *server = is_named ? find(view, cli->options.arguments[1]) : server_of(view, &view->leader);
 
     if (server == NULL)
-        return dfs_status_exit_code(DFS_NOT_FOUND);
+        return DFS_NOT_FOUND;
     const bool moves = !dfs_id_equal(&server->node, &view->leader);
 
-    rc = moves ? hand_over(view, server) : 0;
-    if (rc == 0 && cli->json)
+    rc = moves ? hand_over(view, server) : DFS_OK;
+    if (rc == DFS_OK && cli->json)
         cli_print_json(json_pack("{s:o, s:s, s:s?, s:b}", "name", cli_json_name(server->name), "node", server->id,
                                  "address", server->address[0] != '\0' ? server->address : NULL, "moved", moves));
-    else if (rc == 0)
+    else if (rc == DFS_OK)
         (void)printf("%s%s\n", dfs_quote_text(server->name).text,
                      moves      ? " is now the leader"
                      : is_named ? " is already the leader"
@@ -163,15 +163,15 @@ static int run(const struct cli_options *cli, struct view *view)
     return rc;
 }
 
-int cli_meta_leader(const struct cli_options *cli)
+enum dfs_status cli_meta_leader(const struct cli_options *cli)
 {
     struct view view = {.count = 0};
-    int rc = cli_check_arguments(cli, 1, 2, "argument NAME");
+    enum dfs_status rc = cli_check_arguments(cli, 1, 2, "argument NAME");
 
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     rc = cli_session_open(&view.session, cli, true, WHAT);
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     rc = run(cli, &view);
     cli_session_close(&view.session);

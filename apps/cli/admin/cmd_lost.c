@@ -49,21 +49,21 @@ static void take_groups(void *ctx, const struct dfs_client_result *result)
 }
 
 /* Reads all groups in a session of its own. Returns 0 or the exit code; the caller frees *ret_groups. */
-static int read_groups(const struct cli_options *cli, json_t **ret_groups)
+static enum dfs_status read_groups(const struct cli_options *cli, json_t **ret_groups)
 {
     struct lost lost = {.groups = json_array()};
     struct cli_session session;
-    int rc = cli_session_open(&session, cli, true, "LOST");
+    enum dfs_status rc = cli_session_open(&session, cli, true, "LOST");
 
     *ret_groups = lost.groups;
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     do {
         const struct dfs_m_lost from = {.after = lost.after};
 
         lost.more = false;
         rc = cli_session_do(&session, "LOST", DFS_CLIENT_LOST, &from, take_groups, &lost);
-    } while (rc == 0 && lost.more && session.interrupts == 0);
+    } while (rc == DFS_OK && lost.more && session.interrupts == 0);
     cli_session_close(&session);
     return rc;
 }
@@ -116,33 +116,33 @@ static void take_health(void *ctx, const struct dfs_client_result *result)
 }
 
 /* The metadata server learns of orphans only from data servers that have joined. Returns 0 or the exit code. */
-static int check_servers(const struct cli_options *cli, bool *is_partial)
+static enum dfs_status check_servers(const struct cli_options *cli, bool *is_partial)
 {
     struct cli_session session;
-    int rc = cli_session_open(&session, cli, true, "LOST");
+    enum dfs_status rc = cli_session_open(&session, cli, true, "LOST");
 
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     rc = cli_session_do(&session, "LOST", DFS_CLIENT_HEALTH, NULL, take_health, is_partial);
     cli_session_close(&session);
     return rc;
 }
 
-static int list(const struct cli_options *cli)
+static enum dfs_status list(const struct cli_options *cli)
 {
     json_t *groups;
     bool is_partial = false;
-    int rc = read_groups(cli, &groups);
+    enum dfs_status rc = read_groups(cli, &groups);
 
-    if (rc == 0 && check_servers(cli, &is_partial) != 0)
+    if (rc == DFS_OK && check_servers(cli, &is_partial) != DFS_OK)
         (void)fprintf(stderr,
                       "dfs: warning: cannot check that all data servers have joined; the list may be incomplete\n");
     if (is_partial)
         (void)fprintf(stderr, "dfs: warning: some data servers have not joined, so their orphaned blocks cannot be "
                               "listed; see dfs status\n");
-    if (rc == 0 && cli->json)
+    if (rc == DFS_OK && cli->json)
         cli_print_json(json_incref(groups));
-    else if (rc == 0 && (!is_partial || json_array_size(groups) > 0))
+    else if (rc == DFS_OK && (!is_partial || json_array_size(groups) > 0))
         print_groups(groups);
     json_decref(groups);
     return rc;
@@ -180,48 +180,48 @@ static bool is_agreed(json_t *group)
     return cli_ask(question);
 }
 
-static int remove_group(const struct cli_options *cli, const char *what, uint64_t mark, json_t *group)
+static enum dfs_status remove_group(const struct cli_options *cli, const char *what, uint64_t mark, json_t *group)
 {
     const struct dfs_m_lost_remove order = {.mark = mark};
     struct cli_session session;
     char size[CLI_SIZE_BYTES];
-    int rc = cli_session_open(&session, cli, true, what);
+    enum dfs_status rc = cli_session_open(&session, cli, true, what);
 
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     rc = cli_session_do(&session, what, DFS_CLIENT_LOST_REMOVE, &order, NULL, NULL);
     cli_session_close(&session);
-    if (rc == 0 && cli->json)
+    if (rc == DFS_OK && cli->json)
         cli_print_json(json_incref(group));
-    else if (rc == 0)
+    else if (rc == DFS_OK)
         (void)printf("removing %llu replica%s (%s) from the data servers\n", number_of(group, "blocks"),
                      cli_plural(number_of(group, "blocks")), cli_size(number_of(group, "bytes"), size));
     return rc;
 }
 
-static int remove_mark(const struct cli_options *cli, const char *typed, bool yes)
+static enum dfs_status remove_mark(const struct cli_options *cli, const char *typed, bool yes)
 {
     char what[MARK_DIGITS + 16];
     json_t *groups;
     json_t *group;
     uint64_t mark;
-    int rc;
+    enum dfs_status rc;
 
     if (!read_mark(typed, &mark))
         return cli_bad_usage(
             cli, "invalid MARK \"%s\": expected %d hexadecimal digits, as in the first column of dfs lost ls",
             dfs_quote_text(typed).text, MARK_DIGITS);
     rc = cli_can_ask(cli, yes, "this command deletes blocks permanently");
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     (void)snprintf(what, sizeof what, "LOST %016llx", (unsigned long long)mark);
     rc = read_groups(cli, &groups);
-    group = rc == 0 ? find_group(groups, mark) : NULL;
-    if (rc == 0 && group == NULL)
+    group = rc == DFS_OK ? find_group(groups, mark) : NULL;
+    if (rc == DFS_OK && group == NULL)
         rc = cli_fail(what, DFS_NOT_FOUND, "no orphaned blocks are listed under this MARK; see dfs lost ls");
-    else if (rc == 0 && !yes && !is_agreed(group))
+    else if (rc == DFS_OK && !yes && !is_agreed(group))
         rc = cli_bad_usage(cli, "nothing was removed");
-    else if (rc == 0)
+    else if (rc == DFS_OK)
         rc = remove_group(cli, what, mark, group);
     json_decref(groups);
     return rc;
@@ -236,22 +236,22 @@ static const struct dfs_option lost_list[] = {
     CLI_OPTIONS,
 };
 
-int cli_lost(int argc, char **argv)
+enum dfs_status cli_lost(int argc, char **argv)
 {
     struct cli_options cli;
     bool yes = false;
     int at;
-    int rc;
+    enum dfs_status rc;
 
     cli_options_init(&cli, "lost", lost_list, sizeof lost_list / sizeof lost_list[0]);
     while ((at = cli_options_next(&cli, argc, argv)) >= 0)
         yes = true;
     if (at == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
+        return DFS_BAD_USAGE;
     if (cli_is(&cli, "ls")) {
         rc = cli_check_arguments(&cli, 1, 1, "ls");
-        return rc >= 0 ? rc : list(&cli);
+        return rc != DFS_OK ? rc : list(&cli);
     }
     rc = cli_check_arguments(&cli, 2, 2, "argument MARK (see dfs lost ls)");
-    return rc >= 0 ? rc : remove_mark(&cli, cli.options.arguments[1], yes);
+    return rc != DFS_OK ? rc : remove_mark(&cli, cli.options.arguments[1], yes);
 }

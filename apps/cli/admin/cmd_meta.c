@@ -30,7 +30,7 @@ static void print_backup(const struct backup_taken *backup, const char *path, bo
                  cli_size(backup->bytes, size));
 }
 
-static int backup_to(const struct cli_options *cli, const char *path)
+static enum dfs_status backup_to(const struct cli_options *cli, const char *path)
 {
     const struct backup_target target = {.path = strcmp(path, "-") == 0 ? NULL : path};
     struct cli_session session;
@@ -39,24 +39,24 @@ static int backup_to(const struct cli_options *cli, const char *path)
     if (target.path == NULL && (cli->json || isatty(STDOUT_FILENO) == 1))
         return cli_bad_usage(cli, "with the file name \"-\", the backup goes to standard output; redirect it to a file "
                                   "or pipe, and do not use --json");
-    const int rc = cli_session_open(&session, cli, true, "BACKUP");
+    const enum dfs_status rc = cli_session_open(&session, cli, true, "BACKUP");
 
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     const enum dfs_status status = backup_take(&session, &target, &taken);
 
-    if (cli_service_is_reported(status) && cli_session_open(&session, cli, true, "BACKUP") == 0)
+    if (cli_service_is_reported(status) && cli_session_open(&session, cli, true, "BACKUP") == DFS_OK)
         cli_service_report_backup(&session, "metadata", 0, status != DFS_OK ? taken.fault.words : NULL);
     if (status != DFS_OK)
         return cli_fail("BACKUP", taken.fault.status, taken.fault.words);
     if (target.path != NULL && dfs_output_is_open())
         print_backup(&taken, path, cli->json);
-    return 0;
+    return DFS_OK;
 }
 
 /* dfs meta restore -------------------------------------------------------------------------------------------------- */
 
-static int restore_from(const struct cli_options *cli, const char *from, const char *directory)
+static enum dfs_status restore_from(const struct cli_options *cli, const char *from, const char *directory)
 {
     struct dfs_restored restored;
     char size[CLI_SIZE_BYTES];
@@ -84,7 +84,7 @@ static int restore_from(const struct cli_options *cli, const char *from, const c
         cli_print_json(json_pack("{s:o, s:o, s:o, s:o}", "directory", cli_json_name(directory), "files",
                                  cli_json_number(restored.files), "bytes", cli_json_number(restored.bytes), "as_of_ms",
                                  cli_json_number(restored.as_of_s * 1000)));
-        return 0;
+        return DFS_OK;
     }
     (void)printf("%s: metadata as of %s, %s\n"
                  "Start dfs-meta, unless the journal is in etcd. In that case, first stop all metadata servers, move\n"
@@ -94,7 +94,7 @@ static int restore_from(const struct cli_options *cli, const char *from, const c
                  "listed, but their blocks are kept; see dfs lost ls.\n",
                  cli_shown(directory, (char[CLI_SHOWN_BYTES]){0}), cli_time(restored.as_of_s * 1000, as_of),
                  cli_size(restored.bytes, size));
-    return 0;
+    return DFS_OK;
 }
 
 /* dfs meta ----------------------------------------------------------------------------------------------------------- */
@@ -106,22 +106,22 @@ static const struct dfs_option meta_list[] = {
     CLI_OPTIONS,
 };
 
-int cli_meta(int argc, char **argv)
+enum dfs_status cli_meta(int argc, char **argv)
 {
     const char *directory = NULL;
     struct cli_options cli;
     int at;
-    int rc;
+    enum dfs_status rc;
 
     cli_options_init(&cli, "meta", meta_list, sizeof meta_list / sizeof meta_list[0]);
     while ((at = cli_options_next(&cli, argc, argv)) >= 0)
         directory = cli.options.value;
     if (at == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
+        return DFS_BAD_USAGE;
     if (cli_is(&cli, "leader"))
         return cli_meta_leader(&cli);
     rc = cli_check_arguments(&cli, 2, 2, "argument FILE");
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     if (cli_is(&cli, "restore"))
         return restore_from(&cli, cli.options.arguments[1], directory);

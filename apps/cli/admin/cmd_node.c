@@ -7,6 +7,7 @@
 #include "apps/common/status/json.h"
 #include "core/base/mem.h"
 #include "core/conf/words.h"
+#include "core/wire/service.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,12 +16,12 @@
 static const struct dfs_option plain_list[] = {CLI_OPTIONS};
 
 /* Reads options and arguments of a command that has only the common options. -1: go on. */
-static int take_plain(struct cli_options *cli, const char *name, int argc, char **argv, int min, int max,
-                      const char *what)
+static enum dfs_status take_plain(struct cli_options *cli, const char *name, int argc, char **argv, int min, int max,
+                                  const char *what)
 {
     cli_options_init(cli, name, plain_list, sizeof plain_list / sizeof plain_list[0]);
     if (cli_options_next(cli, argc, argv) == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
+        return DFS_BAD_USAGE;
     return cli_check_arguments(cli, min, max, what);
 }
 
@@ -89,22 +90,22 @@ static void print_servers(json_t *servers)
     json_decref(labels);
 }
 
-int cli_node_list(int argc, char **argv)
+enum dfs_status cli_node_list(int argc, char **argv)
 {
     struct cli_session session;
     struct cli_options cli;
     json_t *servers = NULL;
-    int rc = take_plain(&cli, "node list", argc, argv, 0, 0, "nothing");
+    enum dfs_status rc = take_plain(&cli, "node list", argc, argv, 0, 0, "nothing");
 
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     rc = cli_session_open(&session, &cli, true, "NODES");
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     rc = cli_servers_read(&session, "NODES", &servers);
-    if (rc == 0 && cli.json)
+    if (rc == DFS_OK && cli.json)
         cli_print_json(json_incref(servers));
-    else if (rc == 0)
+    else if (rc == DFS_OK)
         print_servers(servers);
     json_decref(servers);
     cli_session_close(&session);
@@ -150,7 +151,7 @@ static void print_drain(const struct dfs_id *node, const struct cli_without *lef
         (void)printf("%s: %s\n", label, cli_drain_left(left, words));
 }
 
-static int drain(const char *name, bool on, int argc, char **argv)
+static enum dfs_status drain(const char *name, bool on, int argc, char **argv)
 {
     struct dfs_m_drain order = {.on = on};
     struct cli_without left = {.paths = NULL};
@@ -161,40 +162,40 @@ static int drain(const char *name, bool on, int argc, char **argv)
     bool waits = false;
     char what[96];
     int at;
-    int rc;
+    enum dfs_status rc;
 
     cli_options_init(&cli, name, on ? drain_list : plain_list,
                      on ? sizeof drain_list / sizeof drain_list[0] : sizeof plain_list / sizeof plain_list[0]);
     while ((at = cli_options_next(&cli, argc, argv)) >= 0)
         waits = true;
     if (at == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
+        return DFS_BAD_USAGE;
     rc = cli_check_arguments(&cli, 1, 1, "argument NAME");
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     (void)snprintf(what, sizeof what, "DRAIN %.80s", cli.options.arguments[0]);
     rc = cli_session_open(&session, &cli, true, what);
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     rc = cli_stopping_read(&session, &cli, what, &typed, &servers);
     order.node = typed.nodes[0].node;
-    if (rc == 0)
+    if (rc == DFS_OK)
         rc = cli_session_do(&session, what, DFS_CLIENT_DRAIN, &order, NULL, NULL);
-    if (rc == 0 && on) {
+    if (rc == DFS_OK && on) {
         json_t *labels = cli_server_labels(servers);
         char id[DFS_ID_TEXT_BYTES];
 
         session.quiet = !waits; /* the drain has begun, even if its progress cannot be read */
         rc = cli_without_ask(&session, what, &typed, &left);
-        if (rc == 0 && waits)
+        if (rc == DFS_OK && waits)
             rc = cli_drain_wait(&session, what, &typed, &left);
         dfs_id_print(&order.node, id);
-        if (rc <= 1)
+        if (rc == DFS_OK || rc == CLI_ANSWER_NO)
             print_drain(&order.node, &left, cli_server_label(labels, id), cli.json);
         else if (!waits)
-            rc = 0;
+            rc = DFS_OK;
         json_decref(labels);
-    } else if (rc == 0 && cli.json) {
+    } else if (rc == DFS_OK && cli.json) {
         cli_print_json(json_pack("{s:o, s:b}", "node", cli_json_id(&order.node), "draining", 0));
     }
     json_decref(servers);
@@ -229,24 +230,25 @@ static const struct dfs_option forget_list[] = {
 };
 
 /* Both kinds of server are named after their host by default. The data server then has precedence. */
-static int find_to_forget(struct cli_session *session, const char *what, const char *typed, struct dfs_id *ret_node)
+static enum dfs_status find_to_forget(struct cli_session *session, const char *what, const char *typed,
+                                      struct dfs_id *ret_node)
 {
     json_t *servers = NULL;
     json_t *control = NULL;
     json_t *server = NULL;
 
     if (dfs_id_parse(typed, ret_node))
-        return 0;
-    int rc = cli_servers_read(session, what, &servers);
+        return DFS_OK;
+    enum dfs_status rc = cli_servers_read(session, what, &servers);
 
-    if (rc == 0 && typed[0] != '\0' && !has_name(servers, typed))
+    if (rc == DFS_OK && typed[0] != '\0' && !has_name(servers, typed))
         rc = cli_session_do(session, what, DFS_CLIENT_HEALTH, NULL, take_control, &control);
     if (has_name(json_object_get(control, "control_hosts"), typed))
         rc = cli_fail(what, DFS_REFUSED, "this is a control host; remove it with dfs control remove");
     (void)json_array_extend(servers, json_object_get(control, "metadata"));
-    if (rc == 0)
+    if (rc == DFS_OK)
         rc = cli_server_find(session, servers, what, typed, &server);
-    if (rc == 0 && !dfs_id_parse(cli_text_of(server, "node"), ret_node))
+    if (rc == DFS_OK && !dfs_id_parse(cli_text_of(server, "node"), ret_node))
         rc =
             cli_fail(what, DFS_BAD_REQUEST,
                      "the metadata server did not report this server's ID; check that the dfs versions are compatible");
@@ -255,35 +257,35 @@ static int find_to_forget(struct cli_session *session, const char *what, const c
     return rc;
 }
 
-int cli_node_forget(int argc, char **argv)
+enum dfs_status cli_node_forget(int argc, char **argv)
 {
     struct dfs_m_forget order = {.force = false};
     struct cli_session session;
     struct cli_options cli;
     char what[96];
     int at;
-    int rc;
+    enum dfs_status rc;
 
     cli_options_init(&cli, "node forget", forget_list, sizeof forget_list / sizeof forget_list[0]);
     while ((at = cli_options_next(&cli, argc, argv)) >= 0)
         *(at == FORGET_YES ? &order.force : &order.revoke) = true;
     if (at == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
+        return DFS_BAD_USAGE;
     rc = cli_check_arguments(&cli, 1, 1, "argument NAME");
-    if (rc < 0)
-        rc = cli_service_forget(&cli, cli.options.arguments[0], order.revoke != 0);
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
+    if (dfs_service_kind_of(dfs_text_of(cli.options.arguments[0])) != DFS_SERVICE_KINDS)
+        return cli_service_forget(&cli, cli.options.arguments[0], order.revoke != 0);
     (void)snprintf(what, sizeof what, "FORGET %.80s", cli.options.arguments[0]);
     rc = cli_session_open(&session, &cli, true, what);
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     rc = find_to_forget(&session, what, cli.options.arguments[0], &order.node);
-    if (rc == 0)
+    if (rc == DFS_OK)
         rc = cli_session_do(&session, what, DFS_CLIENT_FORGET, &order, NULL, NULL);
-    if (rc == 0 && cli.json)
+    if (rc == DFS_OK && cli.json)
         cli_print_json(json_pack("{s:o}", "node", cli_json_id(&order.node)));
-    else if (rc == 0)
+    else if (rc == DFS_OK)
         (void)printf("%s was removed from the cluster%s\n", dfs_quote_text(cli.options.arguments[0]).text,
                      order.revoke ? " and cannot rejoin" : "");
     cli_session_close(&session);
@@ -292,12 +294,12 @@ int cli_node_forget(int argc, char **argv)
 
 /* The subcommands -------------------------------------------------------------------------------------------------- */
 
-int cli_node_drain(int argc, char **argv)
+enum dfs_status cli_node_drain(int argc, char **argv)
 {
     return drain("node drain", true, argc, argv);
 }
 
-int cli_node_undrain(int argc, char **argv)
+enum dfs_status cli_node_undrain(int argc, char **argv)
 {
     return drain("node undrain", false, argc, argv);
 }

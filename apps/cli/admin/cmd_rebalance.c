@@ -63,30 +63,30 @@ static void print_balance(json_t *balance, json_t *servers)
                     : "rebalancing is not running");
 }
 
-int cli_rebalance(int argc, char **argv)
+enum dfs_status cli_rebalance(int argc, char **argv)
 {
     struct dfs_m_rebalance order = {.action = DFS_REBALANCE_BEGIN};
     struct cli_session session;
     struct cli_options cli;
     json_t *balance = NULL;
     int at;
-    int rc;
+    enum dfs_status rc;
 
     cli_options_init(&cli, "rebalance", rebalance_list, sizeof rebalance_list / sizeof rebalance_list[0]);
     while ((at = cli_options_next(&cli, argc, argv)) >= 0)
         order.action = at == REBALANCE_DRY_RUN ? DFS_REBALANCE_ASK : DFS_REBALANCE_END;
     if (at == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
+        return DFS_BAD_USAGE;
     rc = cli_check_arguments(&cli, 0, 0, "nothing");
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     rc = cli_session_open(&session, &cli, true, "REBALANCE");
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     rc = cli_session_do(&session, "REBALANCE", DFS_CLIENT_REBALANCE, &order, take_balance, &balance);
-    if (rc == 0 && cli.json) {
+    if (rc == DFS_OK && cli.json) {
         cli_print_json(json_incref(balance));
-    } else if (rc == 0) {
+    } else if (rc == DFS_OK) {
         json_t *servers = cli_servers_names(&session);
 
         print_balance(balance, servers);

@@ -60,46 +60,47 @@ static void take_page(void *ctx, const struct dfs_client_result *result)
                    page->last.count > 0 ? page->last.at : "");
 }
 
-static int ask_page(struct cli_session *session, const char *what, struct dfs_m_replication ask, struct totals *totals)
+static enum dfs_status ask_page(struct cli_session *session, const char *what, struct dfs_m_replication ask,
+                                struct totals *totals)
 {
     ask.after = dfs_text_of(totals->after);
     return cli_session_do(session, what, DFS_CLIENT_REPLICATION, &ask, take_page, totals);
 }
 
-static int pass(struct cli_session *session, const char *what, struct dfs_m_replication ask, bool shows_progress,
-                struct totals *ret_totals)
+static enum dfs_status pass(struct cli_session *session, const char *what, struct dfs_m_replication ask,
+                            bool shows_progress, struct totals *ret_totals)
 {
     struct cli_progress progress;
-    int rc;
+    enum dfs_status rc;
 
     *ret_totals = (struct totals){.files = 0};
     cli_progress_begin(&progress, shows_progress);
     do {
         rc = ask_page(session, what, ask, ret_totals);
         cli_progress_count(&progress, "files", ret_totals->files, DFS_SIZE_UNKNOWN);
-    } while (rc == 0 && ret_totals->after[0] != '\0' && session->interrupts == 0);
+    } while (rc == DFS_OK && ret_totals->after[0] != '\0' && session->interrupts == 0);
     cli_progress_end(&progress);
-    if (rc == 0 && ret_totals->after[0] != '\0')
+    if (rc == DFS_OK && ret_totals->after[0] != '\0')
         return cli_fail(what, DFS_ABORTED, "interrupted before the last file; run the command again");
     return rc;
 }
 
-int cli_list_low_files(struct cli_session *session, const char *what, const char *prefix, json_t *paths)
+enum dfs_status cli_list_low_files(struct cli_session *session, const char *what, const char *prefix, json_t *paths)
 {
     const struct dfs_m_replication ask = {.path = dfs_text_of(prefix), .is_recursive = 1};
     struct totals totals = {.low_paths = paths};
     struct cli_job job = {.is_done = false};
-    int rc = 0;
+    enum dfs_status rc = DFS_OK;
 
     cli_session_start(session, &job, DFS_CLIENT_REPLICATION, &ask, take_page, &totals);
     cli_session_wait(session, &job);
     if (job.result.fault.status == DFS_NOT_FOUND)
-        return 0;
+        return DFS_OK;
     rc = cli_session_end(session, &job, what);
     /* Most clusters have none, which the first page shows to a client that may read everything. */
     if (totals.cluster_low == 0 && prefix[0] == '\0')
         return rc;
-    while (rc == 0 && totals.after[0] != '\0' && totals.after[0] != '/' && session->interrupts == 0)
+    while (rc == DFS_OK && totals.after[0] != '\0' && totals.after[0] != '/' && session->interrupts == 0)
         rc = ask_page(session, what, ask, &totals);
     return rc;
 }
@@ -110,18 +111,18 @@ static uint64_t pending_blocks(const struct totals *totals)
 }
 
 /* The pause grows with the tree, so that the passes do not keep the metadata server busy. */
-static int wait_until_done(struct cli_session *session, const char *what, struct dfs_m_replication ask,
-                           struct totals *totals)
+static enum dfs_status wait_until_done(struct cli_session *session, const char *what, struct dfs_m_replication ask,
+                                       struct totals *totals)
 {
     const uint64_t changed = totals->changed;
     const uint64_t old_changed = totals->old_changed;
     struct cli_progress progress;
-    int rc = 0;
+    enum dfs_status rc = DFS_OK;
 
     ask.action = DFS_REPLICATION_ASK;
     ask.replicas = 0;
     cli_progress_begin(&progress, true);
-    while (rc == 0 && pending_blocks(totals) > 0 && session->interrupts == 0) {
+    while (rc == DFS_OK && pending_blocks(totals) > 0 && session->interrupts == 0) {
         cli_progress_count(&progress, "blocks", totals->blocks - pending_blocks(totals), totals->blocks);
         const dfs_time_ns until = dfs_real_mono() + (1 + totals->files / FILES_PER_PAUSE_S) * DFS_SECONDS;
 
@@ -133,7 +134,7 @@ static int wait_until_done(struct cli_session *session, const char *what, struct
     cli_progress_end(&progress);
     totals->changed = changed;
     totals->old_changed = old_changed;
-    if (rc == 0 && pending_blocks(totals) > 0)
+    if (rc == DFS_OK && pending_blocks(totals) > 0)
         return cli_fail(what, DFS_ABORTED, "stopped waiting; the replicas still change in the background");
     return rc;
 }
@@ -188,16 +189,16 @@ static void print_totals(const struct totals *totals, bool has_changed)
 }
 
 /* Returns -1, or the exit code. */
-static int read_arguments(const struct cli_options *cli, struct dfs_m_replication *ask,
-                          char ret_path[DFS_PATH_BYTES_MAX + 1])
+static enum dfs_status read_arguments(const struct cli_options *cli, struct dfs_m_replication *ask,
+                                      char ret_path[DFS_PATH_BYTES_MAX + 1])
 {
     const int count = cli->options.arguments_count;
     int first = 0;
-    int rc;
+    enum dfs_status rc;
 
     if (cli_is(cli, "set")) {
         rc = cli_check_arguments(cli, 3, 3, "arguments N and PATH (/ for the whole cluster)");
-        if (rc >= 0)
+        if (rc != DFS_OK)
             return rc;
         const char *number = cli->options.arguments[1];
 
@@ -212,7 +213,7 @@ static int read_arguments(const struct cli_options *cli, struct dfs_m_replicatio
         ask->is_recursive = 1;
         first = ask->action == DFS_REPLICATION_RAISE;
         rc = cli_check_arguments(cli, 0, first + 1, "argument PATH");
-        if (rc >= 0)
+        if (rc != DFS_OK)
             return rc;
     }
     rc = cli_take_folder(cli, count > first ? cli->options.arguments[first] : "/", ret_path);
@@ -220,7 +221,7 @@ static int read_arguments(const struct cli_options *cli, struct dfs_m_replicatio
     return rc;
 }
 
-int cli_replication(int argc, char **argv)
+enum dfs_status cli_replication(int argc, char **argv)
 {
     struct dfs_m_replication ask = {.action = DFS_REPLICATION_ASK};
     char path[DFS_PATH_BYTES_MAX + 1] = "";
@@ -236,22 +237,22 @@ int cli_replication(int argc, char **argv)
         waits |= at == OPTION_WAIT;
         ask.is_recursive |= at == OPTION_RECURSIVE;
     }
-    int rc = at == DFS_OPTIONS_BAD ? dfs_status_exit_code(DFS_BAD_USAGE) : read_arguments(&cli, &ask, path);
+    enum dfs_status rc = at == DFS_OPTIONS_BAD ? DFS_BAD_USAGE : read_arguments(&cli, &ask, path);
 
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     (void)snprintf(what, sizeof what, "replication %s", path[0] != '\0' ? path : "/");
     rc = cli_session_open(&session, &cli, true, what);
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     rc = pass(&session, what, ask, true, &totals);
-    if (rc == 0 && ask.replicas == 1)
+    if (rc == DFS_OK && ask.replicas == 1)
         (void)fputs("dfs: replication: warning: with one replica, the failure of one disk loses these files\n", stderr);
-    if (rc == 0 && waits)
+    if (rc == DFS_OK && waits)
         rc = wait_until_done(&session, what, ask, &totals);
-    if (rc == 0 && cli.json)
+    if (rc == DFS_OK && cli.json)
         cli_print_json(totals_json(&totals));
-    else if (rc == 0)
+    else if (rc == DFS_OK)
         print_totals(&totals, ask.action != DFS_REPLICATION_ASK);
     cli_session_close(&session);
     return rc;

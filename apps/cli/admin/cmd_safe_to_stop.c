@@ -28,7 +28,7 @@ static json_t *verdict_json(const struct cli_without *without, bool is_safe, con
                      cli_json_number(without->unreadable), "paths", without->paths, "refusal", cli_json_text(&text));
 }
 
-static int judge_servers(const struct cli_without *without, bool as_json)
+static enum dfs_status judge_servers(const struct cli_without *without, bool as_json)
 {
     const bool is_safe = without->unreadable == 0 && without->refusal[0] == '\0';
     char shown[CLI_SHOWN_BYTES];
@@ -38,7 +38,7 @@ static int judge_servers(const struct cli_without *without, bool as_json)
                               "among their hosts; before a reboot, use --host\n");
     if (as_json) {
         cli_print_json(verdict_json(without, is_safe, without->refusal));
-        return !is_safe;
+        return cli_answer(is_safe);
     }
     if (is_safe)
         (void)printf("yes: all files remain readable, and writes remain possible%s\n",
@@ -46,7 +46,7 @@ static int judge_servers(const struct cli_without *without, bool as_json)
     if (without->refusal[0] != '\0')
         (void)printf("no: %s\n", cli_shown(without->refusal, shown));
     print_unreadable(without);
-    return !is_safe;
+    return cli_answer(is_safe);
 }
 
 #define REASONS_MAX 5
@@ -69,7 +69,7 @@ static size_t list_reasons(const struct cli_without *without, const char *reason
     return count;
 }
 
-static int judge_hosts(const struct cli_without *without, bool as_json)
+static enum dfs_status judge_hosts(const struct cli_without *without, bool as_json)
 {
     const char *reasons[REASONS_MAX] = {""};
     const size_t count = list_reasons(without, reasons);
@@ -82,7 +82,7 @@ static int judge_hosts(const struct cli_without *without, bool as_json)
 
         (void)json_object_set_new(verdict, "stops", dfs_stops_json(stops));
         cli_print_json(verdict);
-        return !is_safe;
+        return cli_answer(is_safe);
     }
     if (is_safe)
         (void)printf("yes: reads, writes and logins continue, and nothing is known to prevent a restart; mounts and "
@@ -90,7 +90,7 @@ static int judge_hosts(const struct cli_without *without, bool as_json)
     for (size_t i = 0; i < count; i++)
         (void)printf("no: %s\n", cli_shown(reasons[i], shown));
     print_unreadable(without);
-    return !is_safe;
+    return cli_answer(is_safe);
 }
 
 static void take_reach(void *ctx, const struct dfs_client_result *result)
@@ -99,34 +99,34 @@ static void take_reach(void *ctx, const struct dfs_client_result *result)
         cli_standby_reach_init(ctx, result->message);
 }
 
-static int add_own_objection(struct cli_session *session, struct cli_without *without)
+static enum dfs_status add_own_objection(struct cli_session *session, struct cli_without *without)
 {
     struct cli_standby_reach reach = {.count = 0};
-    const int rc = cli_session_do(session, WHAT, DFS_CLIENT_HEALTH, NULL, take_reach, &reach);
+    const enum dfs_status rc = cli_session_do(session, WHAT, DFS_CLIENT_HEALTH, NULL, take_reach, &reach);
 
     (void)cli_standby_reach_test(&reach, without->objection);
     return rc;
 }
 
-static int ask(struct cli_session *session, const struct cli_options *cli, struct cli_stopping *stopping)
+static enum dfs_status ask(struct cli_session *session, const struct cli_options *cli, struct cli_stopping *stopping)
 {
     struct cli_without without = {.paths = json_array()};
     const bool is_about_hosts = stopping->hosts_count > 0;
     json_t *servers = NULL;
-    int rc = is_about_hosts ? 0 : cli_stopping_read(session, cli, WHAT, stopping, &servers);
+    enum dfs_status rc = is_about_hosts ? DFS_OK : cli_stopping_read(session, cli, WHAT, stopping, &servers);
 
-    if (rc == 0)
+    if (rc == DFS_OK)
         rc = cli_without_ask(session, WHAT, stopping, &without);
-    if (rc == 0 && is_about_hosts && without.stops == 0 && without.objection[0] == '\0')
+    if (rc == DFS_OK && is_about_hosts && without.stops == 0 && without.objection[0] == '\0')
         rc = add_own_objection(session, &without);
-    if (rc == 0)
+    if (rc == DFS_OK)
         rc = is_about_hosts ? judge_hosts(&without, cli->json) : judge_servers(&without, cli->json);
     json_decref(without.paths);
     json_decref(servers);
     return rc;
 }
 
-int cli_node_safe_to_stop(int argc, char **argv)
+enum dfs_status cli_node_safe_to_stop(int argc, char **argv)
 {
     static const struct dfs_option list[] = {
         {"host", 0, NULL, "each NAME is a host: judge a reboot of it, with all its servers"}, CLI_OPTIONS};
@@ -134,15 +134,16 @@ int cli_node_safe_to_stop(int argc, char **argv)
     struct cli_session session;
     struct cli_options cli;
     bool names_hosts = false;
-    int rc;
+    int at;
+    enum dfs_status rc;
 
     cli_options_init(&cli, "node safe-to-stop", list, sizeof list / sizeof list[0]);
-    while ((rc = cli_options_next(&cli, argc, argv)) >= 0)
+    while ((at = cli_options_next(&cli, argc, argv)) >= 0)
         names_hosts = true;
-    if (rc == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
+    if (at == DFS_OPTIONS_BAD)
+        return DFS_BAD_USAGE;
     rc = cli_check_arguments(&cli, 1, DFS_WITHOUT_NODES_MAX, "argument NAME");
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     for (int i = 0; names_hosts && i < cli.options.arguments_count; i++) {
         if (strlen(cli.options.arguments[i]) > DFS_SERVER_NAME_BYTES_MAX)
@@ -152,7 +153,7 @@ int cli_node_safe_to_stop(int argc, char **argv)
     rc = cli_host_session_is_default(&cli, SERVICE_CONFIG_DIR)
              ? cli_host_session_begin(SERVICE_CONFIG_DIR, 0, WHAT, &session)
              : cli_session_open(&session, &cli, true, WHAT);
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     rc = ask(&session, &cli, &stopping);
     cli_session_close(&session);

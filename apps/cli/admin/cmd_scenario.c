@@ -300,7 +300,7 @@ static json_t *scenario_json(struct export *export)
                      "cluster", cluster);
 }
 
-static int print_scenario(struct export *export)
+static enum dfs_status print_scenario(struct export *export)
 {
     choose_servers(export);
     if (json_array_size(export->servers) == 0)
@@ -311,22 +311,22 @@ static int print_scenario(struct export *export)
     (void)json_dumpf(scenario, stdout, JSON_INDENT(2) | JSON_REAL_PRECISION(9));
     (void)putchar('\n');
     json_decref(scenario);
-    return 0;
+    return DFS_OK;
 }
 
-int cli_cluster_scenario(const struct cli_options *cli)
+enum dfs_status cli_cluster_scenario(const struct cli_options *cli)
 {
     struct export export = {.description = "Written by dfs cluster scenario."};
     struct cli_session session;
-    int rc = cli_session_open(&session, cli, true, WHAT);
+    enum dfs_status rc = cli_session_open(&session, cli, true, WHAT);
 
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     export.servers = json_array();
     export.hosts = json_array();
     rc = cli_survey_take(&session, WHAT, &export.survey);
     cli_session_close(&session);
-    if (rc == 0)
+    if (rc == DFS_OK)
         rc = print_scenario(&export);
     cli_survey_close(&export.survey);
     json_decref(export.servers);

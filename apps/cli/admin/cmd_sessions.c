@@ -59,25 +59,25 @@ static void take_page(void *ctx, const struct dfs_client_result *result)
 }
 
 /* Appends all sessions to `rows`, or what the session `id` holds or has open. Returns 0 or the exit code. */
-static int read_rows(struct cli_session *cluster, uint64_t id, bool open_files, json_t *rows)
+static enum dfs_status read_rows(struct cli_session *cluster, uint64_t id, bool open_files, json_t *rows)
 {
     struct listing listing = {.rows = rows};
-    int rc;
+    enum dfs_status rc;
 
     do {
         const struct dfs_m_sessions from = {.session = id, .after = listing.after, .open_files = open_files};
 
         listing.more = false;
         rc = cli_session_do(cluster, "SESSIONS", DFS_CLIENT_SESSIONS, &from, take_page, &listing);
-    } while (rc == 0 && listing.more && cluster->interrupts == 0);
+    } while (rc == DFS_OK && listing.more && cluster->interrupts == 0);
     return rc;
 }
 
-static int add_open_files(struct cli_session *cluster, json_t *session)
+static enum dfs_status add_open_files(struct cli_session *cluster, json_t *session)
 {
     json_t *rows = json_array();
     json_t *files = json_array();
-    const int rc = read_rows(cluster, number_of(session, "id"), true, rows);
+    const enum dfs_status rc = read_rows(cluster, number_of(session, "id"), true, rows);
 
     for (size_t i = 0; i < json_array_size(rows); i++) {
         json_t *row = json_array_get(rows, i);
@@ -140,36 +140,36 @@ static void print_sessions(json_t *sessions)
     }
 }
 
-static int list(const struct cli_options *cli, bool open_files)
+static enum dfs_status list(const struct cli_options *cli, bool open_files)
 {
     struct cli_session cluster;
-    int rc = cli_session_open(&cluster, cli, true, "SESSIONS");
+    enum dfs_status rc = cli_session_open(&cluster, cli, true, "SESSIONS");
 
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     json_t *sessions = json_array();
 
     rc = read_rows(&cluster, 0, false, sessions);
-    for (size_t i = 0; rc == 0 && i < json_array_size(sessions); i++) {
+    for (size_t i = 0; rc == DFS_OK && i < json_array_size(sessions); i++) {
         json_t *session = json_array_get(sessions, i);
         json_t *holds = json_array();
 
         if (number_of(session, "locked_files") + number_of(session, "reserved_names") > 0)
             rc = read_rows(&cluster, number_of(session, "id"), false, holds);
         (void)json_object_set_new(session, "holds", holds);
-        if (rc == 0 && open_files)
+        if (rc == DFS_OK && open_files)
             rc = add_open_files(&cluster, session);
     }
     cli_session_close(&cluster);
-    if (rc == 0 && cli->json)
+    if (rc == DFS_OK && cli->json)
         cli_print_json(json_incref(sessions));
-    else if (rc == 0)
+    else if (rc == DFS_OK)
         print_sessions(sessions);
     json_decref(sessions);
     return rc;
 }
 
-static int end(const struct cli_options *cli, const char *typed, bool yes)
+static enum dfs_status end(const struct cli_options *cli, const char *typed, bool yes)
 {
     struct cli_session cluster;
     char what[48];
@@ -180,10 +180,10 @@ static int end(const struct cli_options *cli, const char *typed, bool yes)
     if (order.session == 0 || errno != 0 || typed[strspn(typed, "0123456789")] != '\0')
         return cli_bad_usage(cli, "invalid ID \"%s\": expected a number from the first column of dfs sessions",
                              dfs_quote_text(typed).text);
-    int rc =
+    enum dfs_status rc =
         cli_can_ask(cli, yes, "ending a session can discard writes that the client has not stored in the cluster yet");
 
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     if (!yes &&
         !cli_ask("If the client is still running, it loses its locks and any writes that it has not stored yet.\n"
@@ -191,13 +191,13 @@ static int end(const struct cli_options *cli, const char *typed, bool yes)
         return cli_bad_usage(cli, "the session was not ended");
     (void)snprintf(what, sizeof what, "SESSION %llu", (unsigned long long)order.session);
     rc = cli_session_open(&cluster, cli, true, what);
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     rc = cli_session_do(&cluster, what, DFS_CLIENT_SESSION_CLOSE, &order, NULL, NULL);
     cli_session_close(&cluster);
-    if (rc == 0 && cli->json)
+    if (rc == DFS_OK && cli->json)
         cli_print_json(json_pack("{s:o}", "id", cli_json_number(order.session)));
-    else if (rc == 0)
+    else if (rc == DFS_OK)
         (void)printf("session %llu has ended; its locks and reserved file names were released\n",
                      (unsigned long long)order.session);
     return rc;
@@ -210,7 +210,7 @@ static const struct dfs_option sessions_list[] = {
     CLI_OPTIONS,
 };
 
-int cli_sessions(int argc, char **argv)
+enum dfs_status cli_sessions(int argc, char **argv)
 {
     struct cli_options cli;
     bool open_files = false;
@@ -221,11 +221,11 @@ int cli_sessions(int argc, char **argv)
     while ((at = cli_options_next(&cli, argc, argv)) >= 0)
         *(at == OPTION_YES ? &yes : &open_files) = true;
     if (at == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
+        return DFS_BAD_USAGE;
     const bool ends = cli_is(&cli, "end");
-    const int rc = cli_check_arguments(&cli, ends ? 2 : 0, ends ? 2 : 1, "argument ID (see dfs sessions)");
+    const enum dfs_status rc = cli_check_arguments(&cli, ends ? 2 : 0, ends ? 2 : 1, "argument ID (see dfs sessions)");
 
-    if (rc < 0 && !ends)
+    if (rc == DFS_OK && !ends)
         return list(&cli, open_files);
-    return rc >= 0 ? rc : end(&cli, cli.options.arguments[1], yes);
+    return rc != DFS_OK ? rc : end(&cli, cli.options.arguments[1], yes);
 }

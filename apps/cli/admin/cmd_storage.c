@@ -71,11 +71,11 @@ static void take_page(void *ctx, const struct dfs_client_result *result)
     (void)snprintf(listing->obstacle, sizeof listing->obstacle, "%.*s", (int)page->obstacle.count, page->obstacle.at);
 }
 
-static int fetch_labels(struct cli_session *session, struct listing *listing)
+static enum dfs_status fetch_labels(struct cli_session *session, struct listing *listing)
 {
-    int rc = 0;
+    enum dfs_status rc = DFS_OK;
 
-    for (int polls = 0; polls < COUNT_POLLS && rc == 0 && session->interrupts == 0; polls++) {
+    for (int polls = 0; polls < COUNT_POLLS && rc == DFS_OK && session->interrupts == 0; polls++) {
         (void)json_array_clear(listing->labels);
         listing->is_counting = false;
         listing->page.next = 0;
@@ -84,7 +84,7 @@ static int fetch_labels(struct cli_session *session, struct listing *listing)
                 .action = DFS_STORAGE_LIST, .path = dfs_text_of(""), .next = listing->page.next};
 
             rc = cli_session_do(session, "STORAGE", DFS_CLIENT_STORAGE, &ask, take_page, listing);
-        } while (rc == 0 && listing->page.next != 0);
+        } while (rc == DFS_OK && listing->page.next != 0);
         if (!listing->is_counting)
             break;
         (void)usleep(COUNT_POLL_US);
@@ -208,28 +208,30 @@ static void print_result(const struct cli_options *cli, const struct dfs_m_stora
         print_change(change, listing);
 }
 
-static int send_change(const struct cli_options *cli, struct cli_session *session, const struct dfs_m_storage *change,
-                       struct listing *listing)
+static enum dfs_status send_change(const struct cli_options *cli, struct cli_session *session,
+                                   const struct dfs_m_storage *change, struct listing *listing)
 {
     session->quiet = true;
-    const int rc = cli_session_do(session, "STORAGE", DFS_CLIENT_STORAGE, change, take_page, listing);
+    const enum dfs_status rc = cli_session_do(session, "STORAGE", DFS_CLIENT_STORAGE, change, take_page, listing);
 
     session->quiet = false;
-    if (rc != 0 && listing->status == DFS_PRECONDITION_FAILED)
+    if (rc != DFS_OK && listing->status == DFS_PRECONDITION_FAILED)
         return cli_bad_usage(cli, "nothing was changed: %s. To accept that, repeat the command with --yes",
                              listing->obstacle);
     return listing->status == DFS_OK ? rc : cli_fail("STORAGE", listing->status, listing->obstacle);
 }
 
 /* Returns -1, or the exit code. */
-static int take_change(const struct cli_options *cli, char path[DFS_PATH_BYTES_MAX + 1], struct dfs_m_storage *change)
+static enum dfs_status take_change(const struct cli_options *cli, char path[DFS_PATH_BYTES_MAX + 1],
+                                   struct dfs_m_storage *change)
 {
     const bool sets = cli_is(cli, "set");
-    int rc = cli_check_arguments(cli, sets ? 3 : 2, sets ? 3 : 2, sets ? "arguments DIR and LABEL" : "argument DIR");
+    enum dfs_status rc =
+        cli_check_arguments(cli, sets ? 3 : 2, sets ? 3 : 2, sets ? "arguments DIR and LABEL" : "argument DIR");
 
-    if (rc < 0)
+    if (rc == DFS_OK)
         rc = cli_take_folder(cli, cli->options.arguments[1], path);
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     const char *typed = sets ? cli->options.arguments[2] : "";
 
@@ -238,10 +240,10 @@ static int take_change(const struct cli_options *cli, char path[DFS_PATH_BYTES_M
     change->label = (uint8_t)(dfs_words_find(LABELS, typed) + 1);
     if (sets && change->label == DFS_LABEL_NONE)
         return cli_bad_usage(cli, "unknown label \"%s\"; use coded, replicated or fast", dfs_quote_text(typed).text);
-    return -1;
+    return DFS_OK;
 }
 
-int cli_storage(int argc, char **argv)
+enum dfs_status cli_storage(int argc, char **argv)
 {
     struct dfs_m_storage change = {.action = DFS_STORAGE_LIST};
     char path[DFS_PATH_BYTES_MAX + 1] = "";
@@ -253,21 +255,22 @@ int cli_storage(int argc, char **argv)
     while ((at = cli_options_next(&cli, argc, argv)) >= 0)
         change.is_confirmed = true;
     if (at == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
-    int rc = cli_is(&cli, "list") ? cli_check_arguments(&cli, 0, 1, "list") : take_change(&cli, path, &change);
+        return DFS_BAD_USAGE;
+    enum dfs_status rc =
+        cli_is(&cli, "list") ? cli_check_arguments(&cli, 0, 1, "list") : take_change(&cli, path, &change);
 
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     rc = cli_session_open(&session, &cli, true, "STORAGE");
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     struct listing listing = {.labels = json_array()};
 
     if (change.action == DFS_STORAGE_SET)
         rc = send_change(&cli, &session, &change, &listing);
-    if (rc == 0)
+    if (rc == DFS_OK)
         rc = fetch_labels(&session, &listing);
-    if (rc == 0)
+    if (rc == DFS_OK)
         print_result(&cli, &change, &listing);
     json_decref(listing.labels);
     cli_session_close(&session);

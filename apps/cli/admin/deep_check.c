@@ -77,8 +77,8 @@ static enum dfs_status attempt(struct deep *deep, json_t *findings)
     return status == DFS_OK ? cli_findings_read(deep->remote.session, request, findings) : status;
 }
 
-int cli_deep_check(struct cli_session *session, const char *prefix, struct dfs_m_deep_checked *ret_figures,
-                   json_t *findings)
+enum dfs_status cli_deep_check(struct cli_session *session, const char *prefix, struct dfs_m_deep_checked *ret_figures,
+                               json_t *findings)
 {
     struct deep deep = {.remote = {session, NULL}, .request.prefix = dfs_text_of(prefix), .logged_at = dfs_real_mono()};
     enum dfs_status status = attempt(&deep, findings);
@@ -91,5 +91,5 @@ int cli_deep_check(struct cli_session *session, const char *prefix, struct dfs_m
         return fault_report("FSCK", prefix);
     *ret_figures = deep.figures;
     (void)complete(&deep, DFS_DEEP_END); /* it would also expire */
-    return 0;
+    return DFS_OK;
 }

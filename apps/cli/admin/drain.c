@@ -66,13 +66,14 @@ const char *cli_drain_left(const struct cli_without *left, char words[CLI_WORDS_
     return words;
 }
 
-int cli_drain_wait(struct cli_session *session, const char *what, struct cli_stopping *typed, struct cli_without *left)
+enum dfs_status cli_drain_wait(struct cli_session *session, const char *what, struct cli_stopping *typed,
+                               struct cli_without *left)
 {
     const bool shows = isatty(STDERR_FILENO) != 0;
     char words[CLI_WORDS_BYTES];
-    int rc = 0;
+    enum dfs_status rc = DFS_OK;
 
-    while (rc == 0 && cli_drain_blocks_left(left) > 0 && cli_drain_obstacle(left, words)[0] == '\0' &&
+    while (rc == DFS_OK && cli_drain_blocks_left(left) > 0 && cli_drain_obstacle(left, words)[0] == '\0' &&
            session->interrupts == 0) {
         const dfs_time_ns until = dfs_time_add(dfs_real_mono(), DRAIN_LOOK_NS);
 
@@ -85,6 +86,6 @@ int cli_drain_wait(struct cli_session *session, const char *what, struct cli_sto
     if (shows)
         (void)fprintf(stderr, "\r\033[K");
     if (session->interrupts > 0)
-        return dfs_status_exit_code(DFS_ABORTED);
-    return rc != 0 ? rc : cli_drain_blocks_left(left) > 0;
+        return DFS_ABORTED;
+    return rc != DFS_OK ? rc : cli_answer(cli_drain_blocks_left(left) == 0);
 }

@@ -13,6 +13,7 @@ const char *cli_drain_obstacle(const struct cli_without *left, char words[CLI_WO
 const char *cli_drain_left(const struct cli_without *left, char words[CLI_WORDS_BYTES]);
 
 /* Shows the progress on a terminal. Returns 0 when the drain has ended, 1 if it never can, or the exit code. */
-int cli_drain_wait(struct cli_session *session, const char *what, struct cli_stopping *typed, struct cli_without *left);
+enum dfs_status cli_drain_wait(struct cli_session *session, const char *what, struct cli_stopping *typed,
+                               struct cli_without *left);
 
 #endif

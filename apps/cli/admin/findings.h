@@ -15,10 +15,10 @@ bool cli_finding_differs(json_t *finding);
 void cli_findings_print(struct cli_session *session, json_t *findings);
 
 /* deep_check.c */
-int cli_deep_check(struct cli_session *session, const char *prefix, struct dfs_m_deep_checked *ret_figures,
-                   json_t *findings);
+enum dfs_status cli_deep_check(struct cli_session *session, const char *prefix, struct dfs_m_deep_checked *ret_figures,
+                               json_t *findings);
 
 /* resolve.c: rejects the wrong replicas of disputed blocks. `keep`: the data server that is right, or NULL. */
-int cli_resolve(struct cli_session *session, const char *prefix, const char *keep, uint64_t *ret_resolved);
+enum dfs_status cli_resolve(struct cli_session *session, const char *prefix, const char *keep, uint64_t *ret_resolved);
 
 #endif

@@ -93,13 +93,13 @@ enum dfs_status cli_host_session_open(const struct control_local *local, unsigne
     return status;
 }
 
-static int begin(const char *directory, struct manner manner, const char *what, struct cli_session *session)
+static enum dfs_status begin(const char *directory, struct manner manner, const char *what, struct cli_session *session)
 {
     struct control_local *local = dfs_alloc_zero(sizeof *local);
     struct dfs_fault fault;
     struct dfs_why why;
     enum dfs_status status = control_check_member(directory, &why);
-    int rc = 0;
+    enum dfs_status rc = DFS_OK;
 
     *session = (struct cli_session){.dfs = NULL};
     if (status == DFS_OK)
@@ -112,20 +112,22 @@ static int begin(const char *directory, struct manner manner, const char *what, 
     return rc;
 }
 
-int cli_host_session_begin(const char *directory, dfs_time_ns deadline, const char *what, struct cli_session *session)
+enum dfs_status cli_host_session_begin(const char *directory, dfs_time_ns deadline, const char *what,
+                                       struct cli_session *session)
 {
     return begin(directory, (struct manner){.timeouts = 1, .deadline = deadline}, what, session);
 }
 
-int cli_host_session_administer(const char *directory, dfs_time_ns deadline, const char *what,
-                                struct cli_session *session)
+enum dfs_status cli_host_session_administer(const char *directory, dfs_time_ns deadline, const char *what,
+                                            struct cli_session *session)
 {
     return begin(directory, (struct manner){.timeouts = 2, .deadline = deadline, .administers = true}, what, session);
 }
 
-int cli_host_servers_read(const char *directory, const char *what, struct cli_session *session, json_t **ret_servers)
+enum dfs_status cli_host_servers_read(const char *directory, const char *what, struct cli_session *session,
+                                      json_t **ret_servers)
 {
-    const int rc = cli_host_session_begin(directory, 0, what, session);
+    const enum dfs_status rc = cli_host_session_begin(directory, 0, what, session);
 
-    return rc != 0 ? rc : cli_servers_read(session, what, ret_servers);
+    return rc != DFS_OK ? rc : cli_servers_read(session, what, ret_servers);
 }

@@ -14,16 +14,18 @@ enum dfs_status cli_host_session_open(const struct control_local *local, unsigne
                                       struct dfs_fault *ret_fault);
 
 /* As cli_session_open, on the host that is configured in `directory`. `deadline` is monotonic; 0: none. */
-int cli_host_session_begin(const char *directory, dfs_time_ns deadline, const char *what, struct cli_session *session);
+enum dfs_status cli_host_session_begin(const char *directory, dfs_time_ns deadline, const char *what,
+                                       struct cli_session *session);
 
 /* The same with every permission (core/wire/host_login.h). Data servers do not accept it. */
-int cli_host_session_administer(const char *directory, dfs_time_ns deadline, const char *what,
-                                struct cli_session *session);
+enum dfs_status cli_host_session_administer(const char *directory, dfs_time_ns deadline, const char *what,
+                                            struct cli_session *session);
 
 /* The user has named no profile and is not logged in, but may read this control host's configuration. */
 bool cli_host_session_is_default(const struct cli_options *cli, const char *config_dir);
 
 /* As cli_servers_read, on the host that is configured in `directory`. The caller closes the session in any case. */
-int cli_host_servers_read(const char *directory, const char *what, struct cli_session *session, json_t **ret_servers);
+enum dfs_status cli_host_servers_read(const char *directory, const char *what, struct cli_session *session,
+                                      json_t **ret_servers);
 
 #endif

@@ -68,7 +68,7 @@ static void take_settings(void *ctx, const struct dfs_client_result *result)
     }
 }
 
-int cli_recommend_compare(struct cli_session *session, const char *what, json_t **ret_rows)
+enum dfs_status cli_recommend_compare(struct cli_session *session, const char *what, json_t **ret_rows)
 {
     *ret_rows = json_array();
     return cli_session_do(session, what, DFS_CLIENT_SETTINGS, NULL, take_settings, *ret_rows);
@@ -146,7 +146,7 @@ static void print_result(const struct cli_options *cli, json_t *rows)
         (void)printf("All of these settings have their safe defaults.\n");
 }
 
-static int store(struct cli_session *session, const struct dfs_recommendation *recommendation, json_t *row)
+static enum dfs_status store(struct cli_session *session, const struct dfs_recommendation *recommendation, json_t *row)
 {
     char what[DFS_QUOTED_BYTES];
     int64_t value;
@@ -155,21 +155,21 @@ static int store(struct cli_session *session, const struct dfs_recommendation *r
     (void)dfs_recommended_setting(recommendation, &value);
     const struct dfs_m_set_setting change = {
         .name = dfs_text_of(recommendation->name), .is_set = true, .value = (uint64_t)value};
-    const int rc = cli_session_do(session, what, DFS_CLIENT_SET_SETTING, &change, NULL, NULL);
+    const enum dfs_status rc = cli_session_do(session, what, DFS_CLIENT_SET_SETTING, &change, NULL, NULL);
 
-    if (rc == 0)
+    if (rc == DFS_OK)
         (void)json_object_update_new(
             row, json_pack("{s:s, s:s, s:s}", "value", recommendation->value, "source", "cluster", "state", APPLIED));
     return rc;
 }
 
 /* Stops at the first failure. The rows show what was applied before it. */
-static int apply(struct cli_session *session, json_t *rows)
+static enum dfs_status apply(struct cli_session *session, json_t *rows)
 {
-    int rc = 0;
+    enum dfs_status rc = DFS_OK;
 
     for (size_t i = 0; i < dfs_recommendations_count; i++) {
-        for (size_t at = 0; at < json_array_size(rows) && rc == 0; at++) {
+        for (size_t at = 0; at < json_array_size(rows) && rc == DFS_OK; at++) {
             json_t *row = json_array_get(rows, at);
 
             if (strcmp(cli_text_of(row, "name"), dfs_recommendations[i].name) == 0 && has_source(row, "default"))
@@ -179,24 +179,24 @@ static int apply(struct cli_session *session, json_t *rows)
     return rc;
 }
 
-int cli_config_recommend(const struct cli_options *cli, bool applies, bool yes)
+enum dfs_status cli_config_recommend(const struct cli_options *cli, bool applies, bool yes)
 {
     struct cli_session session;
     json_t *rows = NULL;
-    int rc = cli_check_arguments(cli, 1, 1, "recommend");
+    enum dfs_status rc = cli_check_arguments(cli, 1, 1, "recommend");
 
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     if (yes && !applies)
         return cli_bad_usage(cli, "--yes requires --apply");
     rc = cli_session_open(&session, cli, true, "CONFIG");
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     rc = cli_recommend_compare(&session, "CONFIG", &rows);
-    if (rc == 0 && applies)
+    if (rc == DFS_OK && applies)
         rc = apply(&session, rows);
     cli_session_close(&session);
-    if (rc == 0 || count_state(rows, APPLIED) > 0)
+    if (rc == DFS_OK || count_state(rows, APPLIED) > 0)
         print_result(cli, rows);
     json_decref(rows);
     return rc;

@@ -6,6 +6,6 @@
 
 /* Appends the paths of the low files at or below `prefix` to the array `paths`.
  * Returns the exit code. */
-int cli_list_low_files(struct cli_session *session, const char *what, const char *prefix, json_t *paths);
+enum dfs_status cli_list_low_files(struct cli_session *session, const char *what, const char *prefix, json_t *paths);
 
 #endif

@@ -26,7 +26,7 @@ static enum dfs_status read_replica(struct cli_session *session, json_t *finding
     return status == DFS_DATA_LOST || status == DFS_NOT_FOUND ? DFS_OK : status;
 }
 
-static int decrypt_all(struct cli_session *session, json_t *findings)
+static enum dfs_status decrypt_all(struct cli_session *session, json_t *findings)
 {
     for (size_t i = 0; i < json_array_size(findings) && session->interrupts == 0; i++) {
         json_t *finding = json_array_get(findings, i);
@@ -37,19 +37,19 @@ static int decrypt_all(struct cli_session *session, json_t *findings)
                 return fault_report("FSCK", cli_text_of(finding, "path"));
         }
     }
-    return 0;
+    return DFS_OK;
 }
 
-static int list(struct cli_session *session, const char *prefix, struct dfs_id keep, json_t *findings)
+static enum dfs_status list(struct cli_session *session, const char *prefix, struct dfs_id keep, json_t *findings)
 {
     const struct dfs_m_findings request = {.prefix = dfs_text_of(prefix), .keep = keep};
 
-    return cli_findings_read(session, request, findings) == DFS_OK ? 0 : fault_report("FSCK", prefix);
+    return cli_findings_read(session, request, findings) == DFS_OK ? DFS_OK : fault_report("FSCK", prefix);
 }
 
-static int report_refusals(json_t *findings, const char *keep)
+static enum dfs_status report_refusals(json_t *findings, const char *keep)
 {
-    int rc = 0;
+    enum dfs_status rc = DFS_OK;
 
     for (size_t i = 0; i < json_array_size(findings); i++) {
         json_t *finding = json_array_get(findings, i);
@@ -70,33 +70,34 @@ static int report_refusals(json_t *findings, const char *keep)
     return rc;
 }
 
-static int keep_replicas(struct cli_session *session, const char *prefix, const char *keep, json_t *findings)
+static enum dfs_status keep_replicas(struct cli_session *session, const char *prefix, const char *keep,
+                                     json_t *findings)
 {
     struct dfs_id node;
-    int rc = cli_server_find_running(session, "FSCK", keep, &node);
+    enum dfs_status rc = cli_server_find_running(session, "FSCK", keep, &node);
 
-    if (rc == 0 && json_array_size(findings) == 0) {
+    if (rc == DFS_OK && json_array_size(findings) == 0) {
         (void)fault_set(DFS_REFUSED, "no replicas are known to differ there; add --deep to compare them first");
         return fault_report("FSCK", prefix);
     }
-    if (rc == 0)
+    if (rc == DFS_OK)
         rc = list(session, prefix, node, findings);
-    return rc == 0 ? report_refusals(findings, keep) : rc;
+    return rc == DFS_OK ? report_refusals(findings, keep) : rc;
 }
 
-int cli_resolve(struct cli_session *session, const char *prefix, const char *keep, uint64_t *ret_resolved)
+enum dfs_status cli_resolve(struct cli_session *session, const char *prefix, const char *keep, uint64_t *ret_resolved)
 {
     static const struct dfs_id none;
     json_t *findings = json_array();
-    int rc = list(session, prefix, none, findings);
+    enum dfs_status rc = list(session, prefix, none, findings);
     const size_t before = json_array_size(findings);
 
     /* This comes first, so that a replica that cannot be decrypted is never the one to keep. */
-    if (rc == 0)
+    if (rc == DFS_OK)
         rc = decrypt_all(session, findings);
-    if (rc == 0 && keep != NULL)
+    if (rc == DFS_OK && keep != NULL)
         rc = keep_replicas(session, prefix, keep, findings);
-    if (rc == 0)
+    if (rc == DFS_OK)
         rc = list(session, prefix, none, findings);
     *ret_resolved = before > json_array_size(findings) ? before - json_array_size(findings) : 0;
     json_decref(findings);

@@ -95,10 +95,10 @@ static void take_page(void *ctx, const struct dfs_client_result *result)
     page->more = message->more != 0 && message->servers_count > 0;
 }
 
-int cli_servers_read(struct cli_session *session, const char *what, json_t **ret_servers)
+enum dfs_status cli_servers_read(struct cli_session *session, const char *what, json_t **ret_servers)
 {
     struct page page = {.session = session, .servers = json_array()};
-    int rc;
+    enum dfs_status rc;
 
     do {
         const struct dfs_m_nodes_2 from = {.after = page.after};
@@ -106,7 +106,7 @@ int cli_servers_read(struct cli_session *session, const char *what, json_t **ret
         page.more = false;
         rc = cli_session_do(session, what, DFS_CLIENT_NODES_2, &from, take_page, &page);
     } while (page.more && session->interrupts == 0);
-    if (rc != 0)
+    if (rc != DFS_OK)
         json_decref(page.servers);
     else
         *ret_servers = page.servers;
@@ -119,7 +119,7 @@ json_t *cli_servers_names(struct cli_session *session)
     json_t *servers = NULL;
 
     session->quiet = true;
-    if (cli_servers_read(session, "NODES", &servers) != 0)
+    if (cli_servers_read(session, "NODES", &servers) != DFS_OK)
         servers = json_array();
     session->quiet = quiet;
     return servers;
@@ -173,14 +173,14 @@ static bool is_meant(const struct cli_session *session, json_t *server, const ch
            (strlen(typed) >= ID_DIGITS && strncasecmp(id, typed, strlen(typed)) == 0);
 }
 
-int cli_server_find(const struct cli_session *session, json_t *servers, const char *what, const char *typed,
-                    json_t **ret_server)
+enum dfs_status cli_server_find(const struct cli_session *session, json_t *servers, const char *what, const char *typed,
+                                json_t **ret_server)
 {
     struct dfs_conf_text found = {0};
     unsigned count = 0;
     json_t *server;
     size_t i;
-    int rc = 0;
+    enum dfs_status rc = DFS_OK;
 
     json_array_foreach(servers, i, server)
     {
@@ -202,19 +202,20 @@ int cli_server_find(const struct cli_session *session, json_t *servers, const ch
     return rc;
 }
 
-int cli_server_find_running(struct cli_session *session, const char *what, const char *typed, struct dfs_id *ret_node)
+enum dfs_status cli_server_find_running(struct cli_session *session, const char *what, const char *typed,
+                                        struct dfs_id *ret_node)
 {
     json_t *servers = NULL;
     json_t *server = NULL;
     char words[CLI_WORDS_BYTES];
-    int rc = cli_servers_read(session, what, &servers);
+    enum dfs_status rc = cli_servers_read(session, what, &servers);
 
-    if (rc == 0)
+    if (rc == DFS_OK)
         rc = cli_server_find(session, servers, what, typed, &server);
     const char *state = cli_text_of(server, "state");
     const bool runs = strcmp(state, "ACTIVE") == 0 || strcmp(state, "DRAINING") == 0 || strcmp(state, "SUSPECT") == 0;
 
-    if (rc == 0 && (!runs || !dfs_id_parse(cli_text_of(server, "node"), ret_node))) {
+    if (rc == DFS_OK && (!runs || !dfs_id_parse(cli_text_of(server, "node"), ret_node))) {
         (void)snprintf(words, sizeof words,
                        "the data server %s is %s, so its replicas cannot be read; start it, and retry",
                        dfs_quote_text(typed).text, state);

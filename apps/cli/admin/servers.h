@@ -14,7 +14,7 @@
 
 /* All data servers, as `dfs node list --json` prints them. Who may not administrate the cluster gets ids, names and states only. Returns 0, or the exit code after
  * printing a failure. */
-int cli_servers_read(struct cli_session *session, const char *what, json_t **ret_servers);
+enum dfs_status cli_servers_read(struct cli_session *session, const char *what, json_t **ret_servers);
 
 /* The same for commands that only want to show names: without an answer the list is empty. */
 json_t *cli_servers_names(struct cli_session *session);
@@ -27,11 +27,12 @@ json_t *cli_server_labels(json_t *servers);
 const char *cli_server_label(json_t *labels, const char *id);
 
 /* The server that `typed` means. Returns 0, or the exit code after printing that there is none, or that there are several. */
-int cli_server_find(const struct cli_session *session, json_t *servers, const char *what, const char *typed,
-                    json_t **ret_server);
+enum dfs_status cli_server_find(const struct cli_session *session, json_t *servers, const char *what, const char *typed,
+                                json_t **ret_server);
 
 /* The same for a server that is to be read from. It reads the list itself. */
-int cli_server_find_running(struct cli_session *session, const char *what, const char *typed, struct dfs_id *ret_node);
+enum dfs_status cli_server_find_running(struct cli_session *session, const char *what, const char *typed,
+                                        struct dfs_id *ret_node);
 
 /* Members of such an object. A missing one is "" or 0. */
 const char *cli_text_of(json_t *object, const char *key);

@@ -69,12 +69,12 @@ static void take_page(void *ctx, const struct dfs_client_result *result)
     }
 }
 
-int cli_services_read(struct cli_session *session, json_t *health)
+enum dfs_status cli_services_read(struct cli_session *session, json_t *health)
 {
     struct listing listing = {.services = json_array()};
-    int rc = 0;
+    enum dfs_status rc = DFS_OK;
 
-    for (bool more = cli_number_of(health, "services_total") > 0; more; more = rc == 0 && listing.next.after != 0)
+    for (bool more = cli_number_of(health, "services_total") > 0; more; more = rc == DFS_OK && listing.next.after != 0)
         rc = cli_session_do(session, "STATUS", DFS_CLIENT_SERVICES, &listing.next, take_page, &listing);
     (void)json_object_set_new(health, "services", listing.services);
     return rc;
@@ -142,26 +142,24 @@ void cli_trash_state_print(json_t *health)
 
 /* dfs node forget -------------------------------------------------------------------------------------------------- */
 
-int cli_service_forget(const struct cli_options *cli, const char *name, bool revokes)
+enum dfs_status cli_service_forget(const struct cli_options *cli, const char *name, bool revokes)
 {
     const struct dfs_m_forget order = {.service = dfs_text_of(name)};
     char shown[CLI_SHOWN_BYTES];
     struct cli_session session;
 
-    if (dfs_service_kind_of(order.service) == DFS_SERVICE_KINDS)
-        return -1;
     if (revokes)
         return cli_bad_usage(cli, "--revoke is for data servers; to lock out a service, change its account's password");
     if (order.service.count > DFS_SERVICE_NAME_BYTES_MAX || dfs_printable_bytes(order.service) < order.service.count)
         return cli_bad_usage(cli, "invalid name of a service; copy it from dfs status");
-    int rc = cli_session_open(&session, cli, true, "FORGET");
+    enum dfs_status rc = cli_session_open(&session, cli, true, "FORGET");
 
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     rc = cli_session_do(&session, "FORGET", DFS_CLIENT_FORGET, &order, NULL, NULL);
-    if (rc == 0 && cli->json)
+    if (rc == DFS_OK && cli->json)
         cli_print_json(json_pack("{s:s}", "service", name));
-    else if (rc == 0)
+    else if (rc == DFS_OK)
         (void)printf("%s was removed from the status; it returns if it runs again\n", cli_shown(name, shown));
     cli_session_close(&session);
     return rc;

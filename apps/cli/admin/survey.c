@@ -188,41 +188,42 @@ static void take_domains(void *ctx, const struct dfs_client_result *result)
     reading->next = page->next;
 }
 
-static int ask_pages(struct cli_session *session, const char *what, struct reading *reading)
+static enum dfs_status ask_pages(struct cli_session *session, const char *what, struct reading *reading)
 {
-    int rc;
+    enum dfs_status rc;
 
     do {
         const struct dfs_m_domains from = {.next = reading->next};
 
         rc = cli_session_do(session, what, DFS_CLIENT_DOMAINS, &from, take_domains, reading);
-    } while (rc == 0 && reading->next != 0);
-    if (rc != 0)
+    } while (rc == DFS_OK && reading->next != 0);
+    if (rc != DFS_OK)
         return rc;
     do {
         const struct dfs_m_census from = {.next = reading->next};
 
         rc = cli_session_do(session, what, DFS_CLIENT_CENSUS, &from, take_census, reading);
-    } while (rc == 0 && reading->next != 0 && session->interrupts == 0);
-    return rc == 0 && session->interrupts > 0 ? cli_fail(what, DFS_ABORTED, "interrupted; nothing was written") : rc;
+    } while (rc == DFS_OK && reading->next != 0 && session->interrupts == 0);
+    return rc == DFS_OK && session->interrupts > 0 ? cli_fail(what, DFS_ABORTED, "interrupted; nothing was written")
+                                                   : rc;
 }
 
-int cli_survey_take(struct cli_session *session, const char *what, struct cli_survey *survey)
+enum dfs_status cli_survey_take(struct cli_session *session, const char *what, struct cli_survey *survey)
 {
     struct reading reading = {.survey = survey};
 
     survey->settings = json_object();
     survey->metadata = json_array();
     survey->etcd = json_array();
-    int rc = cli_session_do(session, what, DFS_CLIENT_HEALTH, NULL, take_health, &reading);
+    enum dfs_status rc = cli_session_do(session, what, DFS_CLIENT_HEALTH, NULL, take_health, &reading);
 
-    if (rc == 0)
+    if (rc == DFS_OK)
         rc = cli_servers_read(session, what, &survey->servers);
-    if (rc == 0)
+    if (rc == DFS_OK)
         rc = cli_session_do(session, what, DFS_CLIENT_SETTINGS, NULL, take_settings, &reading);
-    if (rc == 0)
+    if (rc == DFS_OK)
         rc = ask_pages(session, what, &reading);
-    if (rc == dfs_status_exit_code(DFS_DENIED))
+    if (rc == DFS_DENIED)
         (void)fputs("dfs: cluster: only an administrator can write a scenario; log in as admin (dfs login)\n", stderr);
     return rc;
 }

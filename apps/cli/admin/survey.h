@@ -25,10 +25,10 @@ struct cli_survey {
 };
 
 /* Returns 0, or the exit code after printing a failure. Close the survey in either case. */
-int cli_survey_take(struct cli_session *session, const char *what, struct cli_survey *survey);
+enum dfs_status cli_survey_take(struct cli_session *session, const char *what, struct cli_survey *survey);
 void cli_survey_close(struct cli_survey *survey);
 
 /* The subcommand of `dfs cluster`, whose options have been read. */
-int cli_cluster_scenario(const struct cli_options *cli);
+enum dfs_status cli_cluster_scenario(const struct cli_options *cli);
 
 #endif

@@ -37,10 +37,10 @@ static void take_without(void *ctx, const struct dfs_client_result *result)
         (void)json_array_append_new(without->paths, cli_json_text(&page->paths[i].path));
 }
 
-int cli_without_ask(struct cli_session *session, const char *what, struct cli_stopping *typed,
-                    struct cli_without *without)
+enum dfs_status cli_without_ask(struct cli_session *session, const char *what, struct cli_stopping *typed,
+                                struct cli_without *without)
 {
-    int rc;
+    enum dfs_status rc;
 
     *without = (struct cli_without){.paths = without->paths};
     do {
@@ -52,20 +52,20 @@ int cli_without_ask(struct cli_session *session, const char *what, struct cli_st
 
         without->next = 0;
         rc = cli_session_do(session, what, DFS_CLIENT_WITHOUT, &ask, take_without, without);
-    } while (rc == 0 && without->next != 0 && session->interrupts == 0);
-    return rc == 0 && without->next != 0 ? dfs_status_exit_code(DFS_ABORTED) : rc;
+    } while (rc == DFS_OK && without->next != 0 && session->interrupts == 0);
+    return rc == DFS_OK && without->next != 0 ? DFS_ABORTED : rc;
 }
 
-int cli_stopping_read(struct cli_session *session, const struct cli_options *cli, const char *what,
-                      struct cli_stopping *typed, json_t **ret_servers)
+enum dfs_status cli_stopping_read(struct cli_session *session, const struct cli_options *cli, const char *what,
+                                  struct cli_stopping *typed, json_t **ret_servers)
 {
-    int rc = cli_servers_read(session, what, ret_servers);
+    enum dfs_status rc = cli_servers_read(session, what, ret_servers);
 
-    for (int i = 0; rc == 0 && i < cli->options.arguments_count; i++) {
+    for (int i = 0; rc == DFS_OK && i < cli->options.arguments_count; i++) {
         json_t *server = NULL;
 
         rc = cli_server_find(session, *ret_servers, what, cli->options.arguments[i], &server);
-        if (rc == 0 && dfs_id_parse(cli_text_of(server, "node"), &typed->nodes[typed->count].node))
+        if (rc == DFS_OK && dfs_id_parse(cli_text_of(server, "node"), &typed->nodes[typed->count].node))
             typed->count++;
     }
     return rc;

@@ -355,7 +355,8 @@ static void report(const struct backup *backup, enum dfs_status status, uint64_t
 }
 
 /* Nobody reads the error of a scheduled backup, so the status shows it too. */
-static int refuse_directory(const struct cli_options *cli, const struct backup_options *options, uint64_t period_ms)
+static enum dfs_status refuse_directory(const struct cli_options *cli, const struct backup_options *options,
+                                        uint64_t period_ms)
 {
     struct backup *backup = dfs_alloc_zero(sizeof *backup);
 
@@ -369,7 +370,7 @@ static int refuse_directory(const struct cli_options *cli, const struct backup_o
     return cli_bad_usage(cli, "--keep: %s is not a directory", options->archive);
 }
 
-int cluster_backup(const struct cli_options *cli, const struct backup_options *options)
+enum dfs_status cluster_backup(const struct cli_options *cli, const struct backup_options *options)
 {
     int64_t keep = 0;
     int64_t period_ns = 0;
@@ -401,7 +402,7 @@ int cluster_backup(const struct cli_options *cli, const struct backup_options *o
         warn_of_shared_disk(backup);
         status = prune(backup, keep);
     }
-    const int rc = status == DFS_OK ? 0 : cli_fail("cluster backup", status, backup->why.text);
+    const enum dfs_status rc = status == DFS_OK ? DFS_OK : cli_fail("cluster backup", status, backup->why.text);
 
     report(backup, status, (uint64_t)period_ns / DFS_MILLISECONDS);
     dfs_conf_text_close(&backup->path);

@@ -420,7 +420,7 @@ static void print_result(const struct restore *restore, bool as_json)
                  restore->directory);
 }
 
-int cluster_restore(const struct cli_options *cli, const struct backup_options *options)
+enum dfs_status cluster_restore(const struct cli_options *cli, const struct backup_options *options)
 {
     struct restore restore = {.options = options,
                               .directory = options->config_dir,
@@ -431,5 +431,5 @@ int cluster_restore(const struct cli_options *cli, const struct backup_options *
     if (status == DFS_OK)
         print_result(&restore, cli->json);
     archive_close(&restore.archive);
-    return status == DFS_OK ? 0 : cli_fail("cluster restore", status, restore.why.text);
+    return status == DFS_OK ? DFS_OK : cli_fail("cluster restore", status, restore.why.text);
 }

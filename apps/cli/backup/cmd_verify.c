@@ -69,7 +69,7 @@ static void print_summary(const struct archive *archive, bool as_json)
         (void)printf("lost secrets  %u; their files are unreadable\n", secrets->lost_count);
 }
 
-int cluster_verify(const struct cli_options *cli, const struct backup_options *options)
+enum dfs_status cluster_verify(const struct cli_options *cli, const struct backup_options *options)
 {
     struct archive archive;
     struct dfs_why why;
@@ -80,5 +80,5 @@ int cluster_verify(const struct cli_options *cli, const struct backup_options *o
     else if (status == DFS_OK)
         print_summary(&archive, cli->json);
     archive_close(&archive);
-    return status == DFS_OK ? 0 : cli_fail("cluster verify", status, why.text);
+    return status == DFS_OK ? DFS_OK : cli_fail("cluster verify", status, why.text);
 }

@@ -34,7 +34,7 @@ static int by_path(const void *a, const void *b)
     return strcmp(((const struct dfs_entry *)a)->path, ((const struct dfs_entry *)b)->path);
 }
 
-int below_read(struct cli_session *session, const char *folder, const char *prefix, struct below *ret_below)
+enum dfs_status below_read(struct cli_session *session, const char *folder, const char *prefix, struct below *ret_below)
 {
     char path[DFS_TREE_PATH_BYTES];
     struct tree_run run = {{.trees = {{DFS_SITE_FIRST, .path = dfs_tree_path("", folder, path)}},
@@ -46,7 +46,7 @@ int below_read(struct cli_session *session, const char *folder, const char *pref
                            .is_quiet = true,
                            .report = take_entry,
                            .ctx = ret_below};
-    int rc = 0;
+    enum dfs_status rc = DFS_OK;
 
     run.policy.only = strlen(prefix) > strlen(path) ? prefix + strlen(path) + (path[0] != '\0') : NULL;
     *ret_below = (struct below){.failure = DFS_NOT_FOUND};
@@ -54,11 +54,11 @@ int below_read(struct cli_session *session, const char *folder, const char *pref
         below_close(ret_below);
         rc = tree_run(&run);
         if (attempt == 0 && run.view.status == DFS_NOT_FOUND && tree_run_changes(&run) == 0)
-            return 0;
+            return DFS_OK;
     }
     if (ret_below->count > 1)
         qsort(ret_below->entries, ret_below->count, sizeof *ret_below->entries, by_path);
-    return rc != 0 ? fault_report("LIST", path) : 0;
+    return rc != DFS_OK ? fault_report("LIST", path) : DFS_OK;
 }
 
 void below_close(struct below *below)

@@ -16,9 +16,11 @@ struct below {
  *
  * If a directory is renamed after its name was listed and before its contents were, the listing starts again, and
  * fails if that keeps happening. One that was removed meanwhile is listed without contents. */
-int below_read(struct cli_session *session, const char *folder, const char *prefix, struct below *ret_below);
+enum dfs_status below_read(struct cli_session *session, const char *folder, const char *prefix,
+                           struct below *ret_below);
 
-static inline int below_read_folder(struct cli_session *session, const char *folder, struct below *ret_below)
+static inline enum dfs_status below_read_folder(struct cli_session *session, const char *folder,
+                                                struct below *ret_below)
 {
     return below_read(session, folder, "", ret_below);
 }

@@ -68,7 +68,7 @@ static void start_chmod(struct cli_session *session, struct paths *paths, struct
 }
 
 /* Returns -1, or the exit code. `what`: the first argument. */
-static int take_options(struct change *change, const char *what, int argc, char **argv)
+static enum dfs_status take_options(struct change *change, const char *what, int argc, char **argv)
 {
     struct cli_options *cli = &change->paths.cli;
     int at;
@@ -76,11 +76,11 @@ static int take_options(struct change *change, const char *what, int argc, char 
     while ((at = cli_options_next(cli, argc, argv)) >= 0)
         change->paths.recursive |= at == CHANGE_RECURSIVE;
     if (at == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
+        return DFS_BAD_USAGE;
     return cli_check_arguments(cli, 2, INT32_MAX, cli->options.arguments_count == 0 ? what : "argument PATH");
 }
 
-int cli_chmod(int argc, char **argv)
+enum dfs_status cli_chmod(int argc, char **argv)
 {
     struct change change = {
         .paths = {.verb = "CHMOD", .start = start_chmod},
@@ -88,9 +88,9 @@ int cli_chmod(int argc, char **argv)
     };
 
     cli_options_init(&change.paths.cli, "chmod", change_list, sizeof change_list / sizeof change_list[0]);
-    const int rc = take_options(&change, "argument MODE", argc, argv);
+    const enum dfs_status rc = take_options(&change, "argument MODE", argc, argv);
 
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     change.mode = change.paths.cli.options.arguments[0];
     change.mask = dfs_os_umask();
@@ -113,7 +113,8 @@ static bool read_number(const char *text, uint32_t *ret_number)
 }
 
 /* Reads "ann", "ann:users", ":users", also with numbers. Returns -1, or the exit code. */
-static int read_owner(const struct cli_options *cli, const char *typed, struct dfs_attributes *ret_attributes)
+static enum dfs_status read_owner(const struct cli_options *cli, const char *typed,
+                                  struct dfs_attributes *ret_attributes)
 {
     const char *colon = strchr(typed, ':');
     const char *group_name = colon != NULL ? colon + 1 : "";
@@ -140,12 +141,12 @@ static int read_owner(const struct cli_options *cli, const char *typed, struct d
             return cli_bad_usage(cli, "unknown group \"%s\" on this host; use a local name or a numeric ID",
                                  dfs_quote_text(group_name).text);
     }
-    return ret_attributes->sets != 0 ? -1
+    return ret_attributes->sets != 0 ? DFS_OK
                                      : cli_bad_usage(cli, "invalid owner \"%s\": expected USER, USER:GROUP or :GROUP",
                                                      dfs_quote_text(typed).text);
 }
 
-int cli_chown(int argc, char **argv)
+enum dfs_status cli_chown(int argc, char **argv)
 {
     struct change change = {
         .paths = {.verb = "CHOWN", .start = start_set, .with_links = true},
@@ -153,11 +154,11 @@ int cli_chown(int argc, char **argv)
     };
 
     cli_options_init(&change.paths.cli, "chown", chown_list, sizeof chown_list / sizeof chown_list[0]);
-    int rc = take_options(&change, "argument USER[:GROUP]", argc, argv);
+    enum dfs_status rc = take_options(&change, "argument USER[:GROUP]", argc, argv);
 
-    if (rc < 0)
+    if (rc == DFS_OK)
         rc = read_owner(&change.paths.cli, change.paths.cli.options.arguments[0], &change.attributes);
-    return rc < 0 ? paths_run(&change.paths, 1) : rc;
+    return rc == DFS_OK ? paths_run(&change.paths, 1) : rc;
 }
 
 /* dfs touch -------------------------------------------------------------------------------------------------------- */
@@ -198,7 +199,7 @@ static void start_touch(struct cli_session *session, struct paths *paths, struct
         dfs_start_set_attributes(session->dfs, job->file->path, &change_of(paths)->attributes, touched, &job->job);
 }
 
-int cli_touch(int argc, char **argv)
+enum dfs_status cli_touch(int argc, char **argv)
 {
     struct change change = {
         .paths = {.verb = "TOUCH", .start = start_touch},
@@ -206,26 +207,26 @@ int cli_touch(int argc, char **argv)
     };
     struct cli_options *cli = &change.paths.cli;
     int at;
-    int rc;
+    enum dfs_status rc;
 
     cli_options_init(cli, "touch", touch_list, sizeof touch_list / sizeof touch_list[0]);
     while ((at = cli_options_next(cli, argc, argv)) >= 0) {
-        rc = at == TOUCH_DATE ? cli_read_mtime(cli, "date", &change.attributes.modified_ns) : -1;
-        if (rc >= 0)
+        rc = at == TOUCH_DATE ? cli_read_mtime(cli, "date", &change.attributes.modified_ns) : DFS_OK;
+        if (rc != DFS_OK)
             return rc;
         change.only_existing = change.only_existing || at == TOUCH_NO_CREATE;
     }
     if (at == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
+        return DFS_BAD_USAGE;
     rc = cli_check_arguments(cli, 1, INT32_MAX, "argument PATH");
-    return rc < 0 ? paths_run(&change.paths, 0) : rc;
+    return rc == DFS_OK ? paths_run(&change.paths, 0) : rc;
 }
 
 /* dfs set ---------------------------------------------------------------------------------------------------------- */
 
 static const struct dfs_option set_list[] = {CLI_OPTIONS};
 
-int cli_set(int argc, char **argv)
+enum dfs_status cli_set(int argc, char **argv)
 {
     struct dfs_property properties[DFS_PROPERTIES_MAX];
     struct cli_job job = {.is_done = false};
@@ -234,16 +235,16 @@ int cli_set(int argc, char **argv)
     struct cli_session session;
     struct cli_options cli;
     char what[DFS_PATH_BYTES_MAX + 16];
-    int rc;
+    enum dfs_status rc;
 
     cli_options_init(&cli, "set", set_list, sizeof set_list / sizeof set_list[0]);
     if (cli_options_next(&cli, argc, argv) == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
+        return DFS_BAD_USAGE;
     rc = cli_check_arguments(&cli, 2, DFS_PROPERTIES_MAX + 1,
                              cli.options.arguments_count == 0 ? "argument PATH" : "argument NAME=VALUE");
-    if (rc < 0)
+    if (rc == DFS_OK)
         rc = cli_take_path(&cli, cli.options.arguments[0], &path);
-    for (int i = 1; i < cli.options.arguments_count && rc < 0; i++) {
+    for (int i = 1; i < cli.options.arguments_count && rc == DFS_OK; i++) {
         char *typed = cli.options.arguments[i];
         char *equals = strchr(typed, '=');
 
@@ -253,15 +254,15 @@ int cli_set(int argc, char **argv)
         *equals = '\0';
         properties[count++] = (struct dfs_property){.name = typed, .value = equals + 1};
     }
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     (void)snprintf(what, sizeof what, "SET %s", path);
     rc = cli_session_open(&session, &cli, true, what);
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     job.id = dfs_start_set_properties(session.dfs, path, properties, count, cli_job_done, &job);
     rc = cli_session_end(&session, &job, what);
-    if (rc == 0 && cli.json)
+    if (rc == DFS_OK && cli.json)
         cli_print_json_line(entry_json(path, &job.result.entry));
     cli_session_close(&session);
     return rc;

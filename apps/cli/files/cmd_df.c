@@ -38,18 +38,18 @@ static void take_space_at(void *ctx, const struct dfs_client_result *result)
     }
 }
 
-static int ask_at(struct cli_session *session, const char *path, struct dfs_m_space_done *ret_space)
+static enum dfs_status ask_at(struct cli_session *session, const char *path, struct dfs_m_space_done *ret_space)
 {
     char what[DFS_PATH_BYTES_MAX + 16];
     struct cli_job job = {.is_done = false};
 
     (void)snprintf(what, sizeof what, "df %s", path);
     job.id = dfs_start_stat(session->dfs, path, 0, cli_job_done, &job);
-    const int rc = cli_session_end(session, &job, what);
+    const enum dfs_status rc = cli_session_end(session, &job, what);
 
-    return rc != 0 ? rc
-                   : cli_session_do(session, what, DFS_CLIENT_SPACE, &(struct dfs_m_space){.path = dfs_text_of(path)},
-                                    take_space_at, ret_space);
+    return rc != DFS_OK ? rc
+                        : cli_session_do(session, what, DFS_CLIENT_SPACE,
+                                         &(struct dfs_m_space){.path = dfs_text_of(path)}, take_space_at, ret_space);
 }
 
 static void print_space(const struct dfs_m_space_done *space)
@@ -94,7 +94,7 @@ static void print_json(const struct dfs_m_space_done *space)
                              cli_json_number(space->trash_versions)));
 }
 
-int cli_df(int argc, char **argv)
+enum dfs_status cli_df(int argc, char **argv)
 {
     struct dfs_m_space_done space = {.files = 0};
     struct cli_session session;
@@ -102,30 +102,30 @@ int cli_df(int argc, char **argv)
     char path[DFS_PATH_BYTES_MAX + 1];
     bool shows_trash = false;
     int at;
-    int rc;
+    enum dfs_status rc;
 
     cli_options_init(&cli, "df", df_list, sizeof df_list / sizeof df_list[0]);
     while ((at = cli_options_next(&cli, argc, argv)) >= 0)
         shows_trash = shows_trash || at == DF_TRASH;
     if (at == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
+        return DFS_BAD_USAGE;
     rc = cli_check_arguments(&cli, 0, 1, "argument PATH");
-    if (rc < 0 && cli.options.arguments_count > 0)
+    if (rc == DFS_OK && cli.options.arguments_count > 0)
         rc = cli_take_folder(&cli, cli.options.arguments[0], path);
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     rc = cli_session_open(&session, &cli, true, "df");
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     rc = cli.options.arguments_count > 0 ? ask_at(&session, path, &space)
                                          : cli_session_do(&session, "df", DFS_CLIENT_SPACE, NULL, take_space, &space);
-    if (rc == 0 && cli.json)
+    if (rc == DFS_OK && cli.json)
         print_json(&space);
-    else if (rc == 0)
+    else if (rc == DFS_OK)
         print_space(&space);
-    if (rc == 0 && !cli.json && shows_trash)
+    if (rc == DFS_OK && !cli.json && shows_trash)
         print_trash(&space);
-    else if (rc == 0 && !cli.json && cli.options.arguments_count == 0) /* a directory's quota does not count it */
+    else if (rc == DFS_OK && !cli.json && cli.options.arguments_count == 0) /* a directory's quota does not count it */
         note_trash(&space);
     cli_session_close(&session);
     return rc;

@@ -26,7 +26,7 @@ struct du {
     int64_t depth;
     struct dfs_usage usage;
     unsigned failures;
-    int rc; /* of the last failure */
+    enum dfs_status rc; /* of the last failure */
     bool is_over;
 };
 
@@ -118,11 +118,11 @@ static void show_entry(struct du *du, const struct dfs_entry *entry, int64_t dep
 }
 
 /* Returns -1, or the exit code. */
-static int read_options(struct cli_options *cli, int argc, char **argv, struct du *du)
+static enum dfs_status read_options(struct cli_options *cli, int argc, char **argv, struct du *du)
 {
     char path[DFS_PATH_BYTES_MAX + 1];
     struct dfs_why why;
-    int rc = -1;
+    enum dfs_status rc = DFS_OK;
     int at;
 
     cli_options_init(cli, "du", du_list, sizeof du_list / sizeof du_list[0]);
@@ -135,31 +135,31 @@ static int read_options(struct cli_options *cli, int argc, char **argv, struct d
             return cli_bad_usage(cli, "--depth: expected a number of levels, such as 1");
     }
     if (at == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
+        return DFS_BAD_USAGE;
     if (du->of == DFS_OF_ACCOUNT && du->depth > 0)
         return cli_bad_usage(cli, "--depth does not apply to accounts");
-    for (int i = 0; i < cli->options.arguments_count && du->of == DFS_OF_PATH && rc < 0; i++)
+    for (int i = 0; i < cli->options.arguments_count && du->of == DFS_OF_PATH && rc == DFS_OK; i++)
         rc = cli_take_folder(cli, cli->options.arguments[i], path);
     return rc;
 }
 
-int cli_du(int argc, char **argv)
+enum dfs_status cli_du(int argc, char **argv)
 {
     struct du du = {.of = DFS_OF_PATH};
     struct cli_options cli;
-    const int rc = read_options(&cli, argc, argv, &du);
+    const enum dfs_status rc = read_options(&cli, argc, argv, &du);
 
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     du.table.is_json = cli.json;
     du.rc = cli_session_open(&du.session, &cli, true, "du");
-    if (du.rc != 0)
+    if (du.rc != DFS_OK)
         return du.rc;
     for (int i = 0; (i == 0 || i < cli.options.arguments_count) && !du.is_over; i++) {
         const char *name = cli.options.arguments_count > 0 ? cli.options.arguments[i] : "";
         char path[DFS_PATH_BYTES_MAX + 1];
 
-        if (du.of == DFS_OF_PATH && cli_take_folder(&cli, name, path) < 0)
+        if (du.of == DFS_OF_PATH && cli_take_folder(&cli, name, path) == DFS_OK)
             name = path;
         if (show(&du, name, false) && du.depth > 0)
             read_folder(&du, name, show_entry, du.depth, true);

@@ -92,11 +92,11 @@ static void read_page(struct ls *ls, const char *prefix, const char *after, stru
 }
 
 /* Prints a page at a time: what begins with `prefix`, up to the next '/' unless it is recursive. */
-static int list_pages(struct ls *ls, const char *prefix)
+static enum dfs_status list_pages(struct ls *ls, const char *prefix)
 {
     char after[DFS_PATH_BYTES_MAX + 2] = "";
     bool more;
-    int rc;
+    enum dfs_status rc;
 
     do {
         struct cli_job job = {.is_done = false};
@@ -105,7 +105,7 @@ static int list_pages(struct ls *ls, const char *prefix)
 
         read_page(ls, prefix, after, &job);
         if (job.result.fault.status == DFS_NOT_FOUND || job.result.fault.status == DFS_NOT_A_FOLDER)
-            return 0; /* nothing begins so */
+            return DFS_OK; /* nothing begins so */
         rc = cli_session_end(&ls->session, &job, ls->what);
         page = job.result.page;
         more = page != NULL && page->more;
@@ -116,15 +116,15 @@ static int list_pages(struct ls *ls, const char *prefix)
         if (more)
             (void)snprintf(after, sizeof after, "%s", page->entries[page->count - 1].path);
         dfs_page_free(page);
-    } while (rc == 0 && more && ls->session.interrupts == 0);
+    } while (rc == DFS_OK && more && ls->session.interrupts == 0);
     return rc;
 }
 
-static int list_below(struct ls *ls, const char *prefix)
+static enum dfs_status list_below(struct ls *ls, const char *prefix)
 {
     char folder[DFS_PATH_BYTES_MAX + 1];
     struct below below;
-    const int rc = below_read(&ls->session, folder_of(prefix, folder), prefix, &below);
+    const enum dfs_status rc = below_read(&ls->session, folder_of(prefix, folder), prefix, &below);
 
     for (size_t i = 0; i < below.count; i++)
         if (!below.entries[i].is_folder)
@@ -133,11 +133,11 @@ static int list_below(struct ls *ls, const char *prefix)
     return rc;
 }
 
-static int list(struct ls *ls, const char *prefix)
+static enum dfs_status list(struct ls *ls, const char *prefix)
 {
     const size_t bytes = strlen(prefix);
     char inside[DFS_PATH_BYTES_MAX + 2];
-    int rc = 0;
+    enum dfs_status rc = DFS_OK;
 
     if (ls->is_recursive)
         return ls->is_long ? list_below(ls, prefix) : list_pages(ls, prefix);
@@ -145,7 +145,7 @@ static int list(struct ls *ls, const char *prefix)
         (void)snprintf(inside, sizeof inside, "%s/", prefix);
         rc = list_pages(ls, inside);
     }
-    return rc == 0 && !ls->any ? list_pages(ls, prefix) : rc;
+    return rc == DFS_OK && !ls->any ? list_pages(ls, prefix) : rc;
 }
 
 static const char *prefix_at(const struct cli_options *cli, int index)
@@ -153,26 +153,26 @@ static const char *prefix_at(const struct cli_options *cli, int index)
     return cli->options.arguments_count > 0 ? cli_path(cli->options.arguments[index]) : "";
 }
 
-static int list_all(struct ls *ls, const struct cli_options *cli)
+static enum dfs_status list_all(struct ls *ls, const struct cli_options *cli)
 {
-    int rc = 0;
+    enum dfs_status rc = DFS_OK;
 
-    for (int i = 0; rc == 0 && (i == 0 || i < cli->options.arguments_count); i++) {
+    for (int i = 0; rc == DFS_OK && (i == 0 || i < cli->options.arguments_count); i++) {
         (void)snprintf(ls->what, sizeof ls->what, "LIST %s", prefix_at(cli, i));
         ls->any = false;
         rc = list(ls, prefix_at(cli, i));
-        if (rc == 0 && !ls->any)
+        if (rc == DFS_OK && !ls->any)
             rc = cli_session_unmatched(&ls->session, prefix_at(cli, i), ls->must_exist);
     }
     return rc;
 }
 
-int cli_ls(int argc, char **argv)
+enum dfs_status cli_ls(int argc, char **argv)
 {
     struct ls ls = {.is_long = false};
     struct cli_options cli;
     int at;
-    int rc;
+    enum dfs_status rc;
 
     cli_options_init(&cli, "ls", ls_list, sizeof ls_list / sizeof ls_list[0]);
     while ((at = cli_options_next(&cli, argc, argv)) >= 0) {
@@ -181,17 +181,17 @@ int cli_ls(int argc, char **argv)
         ls.must_exist = ls.must_exist || at == LS_MUST_EXIST;
     }
     if (at == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
+        return DFS_BAD_USAGE;
     for (int i = 0; i < cli.options.arguments_count; i++)
         if (strlen(prefix_at(&cli, i)) > DFS_PATH_BYTES_MAX)
             return cli_fail("ls", DFS_TOO_LARGE, "path too long: the limit is 1024 bytes");
     (void)snprintf(ls.what, sizeof ls.what, "LIST %s", prefix_at(&cli, 0));
     rc = cli_session_open(&ls.session, &cli, true, ls.what);
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     ls.json = cli.json ? json_array() : NULL;
     rc = list_all(&ls, &cli);
-    if (cli.json && rc == 0)
+    if (cli.json && rc == DFS_OK)
         cli_print_json(ls.json);
     else
         json_decref(ls.json);

@@ -34,7 +34,7 @@ static void warn_of_target(struct cli_session *session, const char *path, bool h
 }
 
 /* A file and a directory can have the same path. The file is meant unless `is_directory`. Returns the exit code. */
-static int move(struct mv *mv, struct transfer_file *one, bool is_directory)
+static enum dfs_status move(struct mv *mv, struct transfer_file *one, bool is_directory)
 {
     struct cli_session *session = &mv->session;
     struct cli_job job = {.result = {.fault = {.status = DFS_NOT_FOUND}}};
@@ -60,42 +60,42 @@ static int move(struct mv *mv, struct transfer_file *one, bool is_directory)
         strstr(job.result.fault.words, dfs_status_words(DFS_NOT_EMPTY)) != NULL)
         return cli_fail(what, DFS_NOT_EMPTY,
                         "the target is a directory that is not empty; to move into it, end it with /");
-    const int rc = cli_session_end(session, &job, what);
+    const enum dfs_status rc = cli_session_end(session, &job, what);
 
-    if (rc == 0 && mv->cli.json)
+    if (rc == DFS_OK && mv->cli.json)
         cli_print_json_line(
             json_pack("{s:s, s:o}", "path", one->path, "version", cli_json_number(job.result.entry.version)));
     return rc;
 }
 
 /* Returns -1, or the exit code. */
-static int collect(struct mv *mv, int sources, char ret_directory[DFS_PATH_BYTES_MAX + 1])
+static enum dfs_status collect(struct mv *mv, int sources, char ret_directory[DFS_PATH_BYTES_MAX + 1])
 {
     const char *target = mv->cli.options.arguments[sources];
     char inside[DFS_PATH_BYTES_MAX + 2];
-    int rc = sources > 1 ? cli_take_folder(&mv->cli, target, ret_directory) : -1;
+    enum dfs_status rc = sources > 1 ? cli_take_folder(&mv->cli, target, ret_directory) : DFS_OK;
 
-    if (sources > 1 && rc < 0 && target[0] != '\0') {
+    if (sources > 1 && rc == DFS_OK && target[0] != '\0') {
         (void)snprintf(inside, sizeof inside, "%s/", ret_directory);
         target = inside;
     }
-    for (int i = 0; i < sources && rc < 0; i++) {
+    for (int i = 0; i < sources && rc == DFS_OK; i++) {
         char path[DFS_PATH_BYTES_MAX + 1];
         char to_path[PATHS_TARGET_BYTES];
 
         rc = cli_take_folder(&mv->cli, mv->cli.options.arguments[i], path);
-        if (rc < 0)
+        if (rc == DFS_OK)
             rc = paths_target(&mv->cli, target, path, to_path);
-        if (rc < 0)
+        if (rc == DFS_OK)
             (void)transfer_add(&mv->moves, path, to_path, 0);
     }
-    return rc < 0 ? transfer_check_names(&mv->cli, &mv->moves, false) : rc;
+    return rc == DFS_OK ? transfer_check_names(&mv->cli, &mv->moves, false) : rc;
 }
 
-static int move_all(struct mv *mv, const char *directory)
+static enum dfs_status move_all(struct mv *mv, const char *directory)
 {
     const size_t count = mv->moves.count;
-    int worst = 0;
+    enum dfs_status worst = DFS_OK;
 
     if (count > 1 && !ends_in_slash(mv->cli.options.arguments[count])) {
         const struct dfs_fault found = cli_session_find_folder(&mv->session, directory);
@@ -107,18 +107,18 @@ static int move_all(struct mv *mv, const char *directory)
             return cli_fail("MOVE", found.status, found.words);
     }
     for (size_t i = 0; i < count; i++) {
-        const int rc = mv->session.interrupts > 0
-                           ? dfs_status_exit_code(DFS_ABORTED)
-                           : move(mv, &mv->moves.files[i], ends_in_slash(mv->cli.options.arguments[i]));
+        const enum dfs_status rc = mv->session.interrupts > 0
+                                       ? DFS_ABORTED
+                                       : move(mv, &mv->moves.files[i], ends_in_slash(mv->cli.options.arguments[i]));
 
-        worst = rc > worst ? rc : worst;
+        worst = cli_worse(worst, rc);
     }
     beside_check(&mv->session, &mv->moves);
     beside_check_parent(&mv->session, &mv->moves);
     return worst;
 }
 
-int cli_mv(int argc, char **argv)
+enum dfs_status cli_mv(int argc, char **argv)
 {
     char directory[DFS_PATH_BYTES_MAX + 1] = "";
     struct mv mv = {.if_absent = false};
@@ -128,13 +128,13 @@ int cli_mv(int argc, char **argv)
     while ((at = cli_options_next(&mv.cli, argc, argv)) >= 0)
         mv.if_absent = true;
     if (at == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
+        return DFS_BAD_USAGE;
     const int given = mv.cli.options.arguments_count;
-    int rc = cli_check_arguments(&mv.cli, 2, INT32_MAX, given == 0 ? "argument PATH" : "argument TO");
+    enum dfs_status rc = cli_check_arguments(&mv.cli, 2, INT32_MAX, given == 0 ? "argument PATH" : "argument TO");
 
-    if (rc < 0)
+    if (rc == DFS_OK)
         rc = collect(&mv, given - 1, directory);
-    if (rc < 0 && (rc = cli_session_open(&mv.session, &mv.cli, true, "MOVE")) == 0) {
+    if (rc == DFS_OK && (rc = cli_session_open(&mv.session, &mv.cli, true, "MOVE")) == DFS_OK) {
         rc = move_all(&mv, directory);
         cli_session_close(&mv.session);
     }

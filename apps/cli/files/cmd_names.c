@@ -42,7 +42,7 @@ static void start_mkdir(struct cli_session *session, struct paths *paths, struct
                                         is_parent ? parent_made : cli_job_done, &job->job);
 }
 
-int cli_mkdir(int argc, char **argv)
+enum dfs_status cli_mkdir(int argc, char **argv)
 {
     static const struct transfer_words words[] = {
         {DFS_EXISTS, "a file or directory with this name already exists"},
@@ -55,7 +55,7 @@ int cli_mkdir(int argc, char **argv)
                           .of_parents = usual};
     struct cli_options *cli = &mkdir.paths.cli;
     int at;
-    int rc;
+    enum dfs_status rc;
 
     cli_options_init(cli, "mkdir", mkdir_list, sizeof mkdir_list / sizeof mkdir_list[0]);
     while ((at = cli_options_next(cli, argc, argv)) >= 0) {
@@ -66,9 +66,9 @@ int cli_mkdir(int argc, char **argv)
                                  dfs_quote_text(cli->options.value).text);
     }
     if (at == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
+        return DFS_BAD_USAGE;
     rc = cli_check_arguments(cli, 1, INT32_MAX, "argument PATH");
-    return rc < 0 ? paths_run(&mkdir.paths, 0) : rc;
+    return rc == DFS_OK ? paths_run(&mkdir.paths, 0) : rc;
 }
 
 /* dfs rmdir -------------------------------------------------------------------------------------------------------- */
@@ -91,16 +91,16 @@ static void start_rmdir(struct cli_session *session, struct paths *paths, struct
     job->job.id = dfs_start_remove_folder(session->dfs, job->file->path, on_rmdir, &job->job);
 }
 
-int cli_rmdir(int argc, char **argv)
+enum dfs_status cli_rmdir(int argc, char **argv)
 {
     struct paths paths = {.verb = "RMDIR", .start = start_rmdir, .only_folders = true};
-    int rc;
+    enum dfs_status rc;
 
     cli_options_init(&paths.cli, "rmdir", rmdir_list, sizeof rmdir_list / sizeof rmdir_list[0]);
     if (cli_options_next(&paths.cli, argc, argv) == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
+        return DFS_BAD_USAGE;
     rc = cli_check_arguments(&paths.cli, 1, INT32_MAX, "argument PATH");
-    return rc < 0 ? paths_run(&paths, 0) : rc;
+    return rc == DFS_OK ? paths_run(&paths, 0) : rc;
 }
 
 /* dfs ln ----------------------------------------------------------------------------------------------------------- */
@@ -112,7 +112,7 @@ static const struct dfs_option ln_list[] = {
     CLI_OPTIONS,
 };
 
-int cli_ln(int argc, char **argv)
+enum dfs_status cli_ln(int argc, char **argv)
 {
     struct link_spec link = {.type = LINK_HARD, .attributes = entry_new(0777)};
     char path[PATHS_TARGET_BYTES];
@@ -121,7 +121,7 @@ int cli_ln(int argc, char **argv)
     struct cli_options cli;
     struct cli_job job = {.is_done = false};
     int at;
-    int rc;
+    enum dfs_status rc;
 
     cli_options_init(&cli, "ln", ln_list, sizeof ln_list / sizeof ln_list[0]);
     while ((at = cli_options_next(&cli, argc, argv)) >= 0) {
@@ -129,20 +129,20 @@ int cli_ln(int argc, char **argv)
         link.replaces = link.replaces || at == LN_FORCE;
     }
     if (at == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
+        return DFS_BAD_USAGE;
     rc = cli_check_arguments(&cli, 2, 2, cli.options.arguments_count == 0 ? "argument TARGET" : "argument PATH");
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     link.target = cli.options.arguments[0];
     if (link.type == LINK_HARD)
         rc = cli_take_path(&cli, link.target, &link.target);
-    if (rc < 0)
+    if (rc == DFS_OK)
         rc = paths_target(&cli, cli.options.arguments[1], link.target, path);
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     (void)snprintf(what, sizeof what, "LINK %s", path);
     rc = cli_session_open(&session, &cli, true, what);
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     link_start(session.dfs, path, &link, cli_job_done, &job);
     cli_session_wait(&session, &job);
@@ -150,7 +150,7 @@ int cli_ln(int argc, char **argv)
         (void)snprintf(job.result.fault.words, sizeof job.result.fault.words,
                        "the path already exists; use -f to replace it");
     rc = cli_session_end(&session, &job, what);
-    if (rc == 0 && cli.json) {
+    if (rc == DFS_OK && cli.json) {
         job.result.entry.target = link.type == LINK_SYMBOLIC ? link.target : NULL;
         cli_print_json_line(entry_json(path, &job.result.entry));
     }

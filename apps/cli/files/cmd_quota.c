@@ -37,96 +37,96 @@ static int compare(const void *a, const void *b)
     return left->of != right->of ? (int)left->of - (int)right->of : strcmp(left->name, right->name);
 }
 
-static int list(struct cli_session *session, const struct quota *quota, struct cli_usage_table *table)
+static enum dfs_status list(struct cli_session *session, const struct quota *quota, struct cli_usage_table *table)
 {
     struct dfs_quota_page *page = dfs_alloc_zero(sizeof *page);
     struct dfs_usage *all = NULL;
     size_t count = 0;
-    int rc;
+    enum dfs_status rc;
 
     do {
         struct cli_job job = {.is_done = false};
 
         job.id = dfs_start_list_quotas(session->dfs, page->next, page, cli_job_done, &job);
         rc = cli_session_end(session, &job, "quota");
-        for (size_t i = 0; rc == 0 && i < page->count; i++) {
+        for (size_t i = 0; rc == DFS_OK && i < page->count; i++) {
             if (quota->of == DFS_OF_ACCOUNT && page->quotas[i].of != DFS_OF_ACCOUNT)
                 continue;
             all = dfs_grow_array(all, count, sizeof *all);
             all[count++] = page->quotas[i];
         }
-    } while (rc == 0 && page->next != 0);
+    } while (rc == DFS_OK && page->next != 0);
     if (count > 1)
         qsort(all, count, sizeof *all, compare);
-    for (size_t i = 0; rc == 0 && i < count; i++)
+    for (size_t i = 0; rc == DFS_OK && i < count; i++)
         cli_usage_print(table, &all[i]);
-    if (rc == 0 && count == 0 && !table->is_json)
+    if (rc == DFS_OK && count == 0 && !table->is_json)
         (void)puts("No quotas.");
     dfs_free(all);
     dfs_free(page);
     return rc;
 }
 
-static int send_limits(struct cli_session *session, const struct quota *quota)
+static enum dfs_status send_limits(struct cli_session *session, const struct quota *quota)
 {
     struct cli_job job = {.is_done = false};
-    int rc = 0;
+    enum dfs_status rc = DFS_OK;
 
     if (quota->max_trash != DFS_UNCHANGED) {
         job.id = dfs_start_set_trash_quota(session->dfs, quota->name, quota->max_trash, cli_job_done, &job);
         rc = cli_session_end(session, &job, "quota");
     }
-    if (rc == 0 && (quota->max_bytes != DFS_UNCHANGED || quota->max_files != DFS_UNCHANGED)) {
+    if (rc == DFS_OK && (quota->max_bytes != DFS_UNCHANGED || quota->max_files != DFS_UNCHANGED)) {
         job = (struct cli_job){.is_done = false};
         job.id = dfs_start_set_quota(session->dfs, quota->of, quota->name, quota->max_bytes, quota->max_files,
                                      cli_job_done, &job);
         rc = cli_session_end(session, &job, "quota");
     }
-    if (rc != 0 || quota->max_links == DFS_UNCHANGED)
+    if (rc != DFS_OK || quota->max_links == DFS_UNCHANGED)
         return rc;
     job = (struct cli_job){.is_done = false};
     job.id = dfs_start_set_link_quota(session->dfs, quota->name, quota->max_links, cli_job_done, &job);
     return cli_session_end(session, &job, "quota");
 }
 
-static int set(struct cli_session *session, const struct quota *quota, struct cli_usage_table *table)
+static enum dfs_status set(struct cli_session *session, const struct quota *quota, struct cli_usage_table *table)
 {
     struct cli_job job = {.is_done = false};
     struct dfs_usage usage;
-    int rc = send_limits(session, quota);
+    enum dfs_status rc = send_limits(session, quota);
 
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     job.id = dfs_start_get_usage(session->dfs, quota->of, quota->name, &usage, cli_job_done, &job);
     rc = cli_session_end(session, &job, "quota");
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     cli_usage_print(table, &usage);
     if (usage.bytes > usage.max_bytes || usage.files > usage.max_files || usage.links > usage.max_links)
         (void)fputs("dfs: quota: the usage already exceeds this quota; existing files stay, but it cannot grow\n",
                     stderr);
-    return 0;
+    return DFS_OK;
 }
 
 /* These return -1, or the exit code. */
-static int read_limit(const struct cli_options *cli, int option, uint64_t *ret_limit)
+static enum dfs_status read_limit(const struct cli_options *cli, int option, uint64_t *ret_limit)
 {
     struct dfs_why why;
     int64_t value;
 
     *ret_limit = DFS_UNLIMITED;
     if (strcmp(cli->options.value, "unlimited") == 0)
-        return -1;
+        return DFS_OK;
     if ((option == QUOTA_SIZE || option == QUOTA_TRASH ? dfs_size_parse : dfs_count_parse)(cli->options.value, &value,
                                                                                            &why) != DFS_OK)
         return cli_bad_usage(cli, "--%s: %s", quota_list[option].name, why.text);
     if (value < 0)
         return cli_bad_usage(cli, "--%s must not be negative", quota_list[option].name);
     *ret_limit = (uint64_t)value;
-    return -1;
+    return DFS_OK;
 }
 
-static int read_arguments(const struct cli_options *cli, struct quota *quota)
+static enum dfs_status read_arguments(const struct cli_options *cli, struct quota *quota)
 {
     const bool lists = cli_is(cli, "list");
     const bool sets = cli_is(cli, "set");
@@ -150,10 +150,10 @@ static int read_arguments(const struct cli_options *cli, struct quota *quota)
     else if (!sets)
         quota->max_trash = DFS_UNLIMITED;
     quota->name = quota->of == DFS_OF_ACCOUNT ? cli->options.arguments[1] : quota->path;
-    return quota->of == DFS_OF_ACCOUNT ? -1 : cli_take_folder(cli, cli->options.arguments[1], quota->path);
+    return quota->of == DFS_OF_ACCOUNT ? DFS_OK : cli_take_folder(cli, cli->options.arguments[1], quota->path);
 }
 
-int cli_quota(int argc, char **argv)
+enum dfs_status cli_quota(int argc, char **argv)
 {
     struct quota quota = {.of = DFS_OF_PATH,
                           .max_bytes = DFS_UNCHANGED,
@@ -166,27 +166,27 @@ int cli_quota(int argc, char **argv)
                                 [QUOTA_TRASH] = &quota.max_trash};
     struct cli_session session;
     struct cli_options cli;
-    int rc = -1;
+    enum dfs_status rc = DFS_OK;
     int at = 0;
 
     cli_options_init(&cli, "quota", quota_list, sizeof quota_list / sizeof quota_list[0]);
-    while (rc < 0 && (at = cli_options_next(&cli, argc, argv)) >= 0) {
+    while (rc == DFS_OK && (at = cli_options_next(&cli, argc, argv)) >= 0) {
         if (at == QUOTA_ACCOUNT)
             quota.of = DFS_OF_ACCOUNT;
         else
             rc = read_limit(&cli, at, limits[at]);
     }
-    if (rc < 0)
-        rc = at == DFS_OPTIONS_BAD ? dfs_status_exit_code(DFS_BAD_USAGE) : read_arguments(&cli, &quota);
-    if (rc >= 0)
+    if (rc == DFS_OK)
+        rc = at == DFS_OPTIONS_BAD ? DFS_BAD_USAGE : read_arguments(&cli, &quota);
+    if (rc != DFS_OK)
         return rc;
     struct cli_usage_table table = {.is_json = cli.json, .has_limits = true};
 
     rc = cli_session_open(&session, &cli, true, "quota");
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     rc = quota.name != NULL ? set(&session, &quota, &table) : list(&session, &quota, &table);
-    if (rc == 0)
+    if (rc == DFS_OK)
         cli_usage_end(&table);
     cli_session_close(&session);
     return rc;

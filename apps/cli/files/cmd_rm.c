@@ -34,7 +34,7 @@ static void take_version(void *ctx, const struct dfs_client_result *result)
         *(uint64_t *)ctx = ((const struct dfs_m_stat_done *)result->message)->version;
 }
 
-static int start_file(struct cli_session *session, struct transfer_job *job, void *ctx)
+static enum dfs_status start_file(struct cli_session *session, struct transfer_job *job, void *ctx)
 {
     const struct rm *rm = ctx;
 
@@ -45,7 +45,7 @@ static int start_file(struct cli_session *session, struct transfer_job *job, voi
                           &rm->versions[job->file - rm->files.files]);
     else
         job->job.id = dfs_start_remove(session->dfs, job->file->path, 0, cli_job_done, &job->job);
-    return 0;
+    return DFS_OK;
 }
 
 static void file_done(const struct transfer_job *job, uint64_t ms, void *ctx)
@@ -66,14 +66,14 @@ static void file_done(const struct transfer_job *job, uint64_t ms, void *ctx)
 /* Folders ---------------------------------------------------------------------------------------------------------- */
 
 /* Not with dfs_start_remove_folder, after which the folder above stays: one that exists only because of what lies in it is to go too. */
-static int start_folder(struct cli_session *session, struct transfer_job *job, void *ctx)
+static enum dfs_status start_folder(struct cli_session *session, struct transfer_job *job, void *ctx)
 {
     const struct dfs_m_unlink unlink = {.path = dfs_text_of(job->file->path), .kind = DFS_KIND_FOLDER};
 
     (void)ctx;
     (void)snprintf(job->what, sizeof job->what, "RMDIR %s", job->file->path);
     cli_session_start(session, &job->job, DFS_CLIENT_UNLINK, &unlink, NULL, NULL);
-    return 0;
+    return DFS_OK;
 }
 
 static void add_folders(struct transfer *folders, const struct below *below, const char *folder)
@@ -95,13 +95,13 @@ static void add_folders(struct transfer *folders, const struct below *below, con
 }
 
 /* Reads the folder in a session of its own, so that Ctrl-C ends the question that follows. */
-static int read_folder(struct rm *rm, const char *folder, struct below *ret_below)
+static enum dfs_status read_folder(struct rm *rm, const char *folder, struct below *ret_below)
 {
     struct cli_session session;
-    int rc = cli_session_open(&session, &rm->cli, true, "REMOVE");
+    enum dfs_status rc = cli_session_open(&session, &rm->cli, true, "REMOVE");
 
     *ret_below = (struct below){.count = 0};
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     rc = below_read_folder(&session, folder, ret_below);
     rm->is_interrupted = session.interrupts > 0;
@@ -124,27 +124,28 @@ static bool is_agreed(const char *folder, const struct transfer *files)
 }
 
 /* Takes what is in a folder, after a question unless it is empty. A path without a folder is taken for a file. -1: go on. */
-static int take_folder(struct rm *rm, const char *typed)
+static enum dfs_status take_folder(struct rm *rm, const char *typed)
 {
     char folder[DFS_PATH_BYTES_MAX + 1];
     const bool names_directory = typed[strlen(typed) - 1] == '/';
     struct below below;
-    int rc = cli_take_folder(&rm->cli, typed, folder);
+    enum dfs_status rc = cli_take_folder(&rm->cli, typed, folder);
 
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     rc = read_folder(rm, folder, &below);
-    rc = rc == 0 ? -1 : rc;
-    for (size_t i = 0; i < below.count && rc < 0; i++)
+    rc = rc == DFS_OK ? DFS_OK : rc;
+    for (size_t i = 0; i < below.count && rc == DFS_OK; i++)
         if (!below.entries[i].is_folder)
             transfer_add(&rm->files, "", below.entries[i].path, below.entries[i].size_bytes);
-    if (rc < 0 && rm->files.count > 0 && !rm->yes && !is_agreed(folder, &rm->files))
+    if (rc == DFS_OK && rm->files.count > 0 && !rm->yes && !is_agreed(folder, &rm->files))
         rc = cli_bad_usage(&rm->cli, "nothing was removed");
-    if (rc < 0)
+    if (rc == DFS_OK)
         add_folders(&rm->folders, &below, folder);
-    if (rc < 0 && rm->files.count > 0)
+    if (rc == DFS_OK && rm->files.count > 0)
         rm->files.gone_is_done = true; /* somebody else may remove them, too */
-    else if (rc < 0 && rm->folders.count == 0 && folder[0] != '\0' && !(rm->files.skips_missing && names_directory))
+    else if (rc == DFS_OK && rm->folders.count == 0 && folder[0] != '\0' &&
+             !(rm->files.skips_missing && names_directory))
         transfer_add(&rm->files, "", folder, 0);
     below_close(&below);
     return rc;
@@ -188,19 +189,19 @@ static uint64_t begin_of_removal(struct cli_session *session, const struct rm *r
 }
 
 /* `ret_since_ms` may be NULL. */
-static int remove_all(struct rm *rm, uint64_t *ret_since_ms)
+static enum dfs_status remove_all(struct rm *rm, uint64_t *ret_since_ms)
 {
     struct cli_session session;
-    int rc = cli_session_open(&session, &rm->cli, true, "REMOVE");
+    enum dfs_status rc = cli_session_open(&session, &rm->cli, true, "REMOVE");
 
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     rm->versions = dfs_alloc_zero_array(rm->files.count + 1, sizeof *rm->versions);
     if (rm->files.count > 0)
         rc = transfer_run(&session, &rm->files, start_file, file_done, rm, true);
     for (size_t i = 0; rm->dry_run && !rm->cli.json && i < rm->folders.count; i++)
         (void)printf("would remove %s/\n", cli_shown(rm->folders.files[i].path, (char[CLI_SHOWN_BYTES]){0}));
-    if (rc == 0 && rm->folders.count > 0 && !rm->dry_run)
+    if (rc == DFS_OK && rm->folders.count > 0 && !rm->dry_run)
         rc = transfer_run(&session, &rm->folders, start_folder, NULL, rm, true);
     if (ret_since_ms != NULL && !rm->dry_run)
         *ret_since_ms = begin_of_removal(&session, rm);
@@ -226,28 +227,28 @@ static void say_removed(const struct rm *rm, const char *typed, uint64_t since_m
     (void)printf("\n");
 }
 
-static int take_file(struct rm *rm, const char *typed)
+static enum dfs_status take_file(struct rm *rm, const char *typed)
 {
     const char *path;
-    const int rc = cli_take_path(&rm->cli, typed, &path);
+    const enum dfs_status rc = cli_take_path(&rm->cli, typed, &path);
 
-    if (rc < 0)
+    if (rc == DFS_OK)
         transfer_add(&rm->files, "", path, 0);
     return rc;
 }
 
 /* `rm` is a copy, so that each directory has its own question and its own command to undo the removal. */
-static int remove_tree(struct rm rm, const char *typed, bool *ret_is_interrupted)
+static enum dfs_status remove_tree(struct rm rm, const char *typed, bool *ret_is_interrupted)
 {
     uint64_t since_ms = 0;
 
     rm.yes = rm.yes || (rm.files.skips_missing && cli_path(typed)[0] != '\0');
-    int rc = cli_can_ask(&rm.cli, rm.yes, "rm -r removes a directory with all its contents");
+    enum dfs_status rc = cli_can_ask(&rm.cli, rm.yes, "rm -r removes a directory with all its contents");
 
-    if (rc < 0)
+    if (rc == DFS_OK)
         rc = take_folder(&rm, typed);
-    if (rc < 0) {
-        rc = rm.files.count + rm.folders.count > 0 ? remove_all(&rm, &since_ms) : 0;
+    if (rc == DFS_OK) {
+        rc = rm.files.count + rm.folders.count > 0 ? remove_all(&rm, &since_ms) : DFS_OK;
         if (!rm.dry_run)
             say_removed(&rm, typed, since_ms);
     }
@@ -257,26 +258,26 @@ static int remove_tree(struct rm rm, const char *typed, bool *ret_is_interrupted
     return rc;
 }
 
-static int remove_trees(const struct rm *rm)
+static enum dfs_status remove_trees(const struct rm *rm)
 {
     const struct dfs_options *options = &rm->cli.options;
     char folder[DFS_PATH_BYTES_MAX + 1];
     bool is_interrupted = false;
-    int rc = -1;
+    enum dfs_status rc = DFS_OK;
 
-    for (int i = 0; i < options->arguments_count && rc < 0; i++)
+    for (int i = 0; i < options->arguments_count && rc == DFS_OK; i++)
         rc = cli_take_folder(&rm->cli, options->arguments[i], folder);
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     for (int i = 0; i < options->arguments_count && !is_interrupted; i++) {
-        const int one = remove_tree(*rm, options->arguments[i], &is_interrupted);
+        const enum dfs_status one = remove_tree(*rm, options->arguments[i], &is_interrupted);
 
-        rc = one > rc ? one : rc;
+        rc = cli_worse(rc, one);
     }
     return rc;
 }
 
-int cli_rm(int argc, char **argv)
+enum dfs_status cli_rm(int argc, char **argv)
 {
     static const struct transfer_words words[] = {
         {DFS_IS_A_FOLDER, "is a directory; use -r to remove it with its contents"}, {DFS_OK, NULL}};
@@ -292,14 +293,14 @@ int cli_rm(int argc, char **argv)
         rm.files.skips_missing = rm.files.skips_missing || at == RM_FORCE;
     }
     if (at == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
-    int rc = cli_check_arguments(&rm.cli, 1, INT32_MAX, "argument PATH");
+        return DFS_BAD_USAGE;
+    enum dfs_status rc = cli_check_arguments(&rm.cli, 1, INT32_MAX, "argument PATH");
 
-    if (rc < 0 && recursive)
+    if (rc == DFS_OK && recursive)
         return remove_trees(&rm);
-    for (int i = 0; i < rm.cli.options.arguments_count && rc < 0; i++)
+    for (int i = 0; i < rm.cli.options.arguments_count && rc == DFS_OK; i++)
         rc = take_file(&rm, rm.cli.options.arguments[i]);
-    if (rc < 0)
+    if (rc == DFS_OK)
         rc = remove_all(&rm, NULL);
     transfer_close(&rm.files);
     return rc;

@@ -217,22 +217,22 @@ static void print_stat(json_t *stat, const struct dfs_entry *entry, json_t *serv
     json_decref(labels);
 }
 
-static int stat_file(struct cli_session *session, const struct cli_options *cli, const char *what, const char *typed,
-                     uint64_t version, const struct dfs_entry *entry)
+static enum dfs_status stat_file(struct cli_session *session, const struct cli_options *cli, const char *what,
+                                 const char *typed, uint64_t version, const struct dfs_entry *entry)
 {
     struct dfs_m_stat path = {.path = dfs_text_of(typed), .version = version};
     struct stat_of of = {.path = typed};
     json_t *servers;
-    int rc;
+    enum dfs_status rc;
 
     do {
         path.first_block = of.blocks_seen;
         rc = cli_session_do(session, what, DFS_CLIENT_STAT, &path, take_stat, &of);
-    } while (rc == 0 && of.blocks_seen > path.first_block && of.blocks_seen < of.blocks_total &&
+    } while (rc == DFS_OK && of.blocks_seen > path.first_block && of.blocks_seen < of.blocks_total &&
              session->interrupts == 0);
-    if (rc == 0)
+    if (rc == DFS_OK)
         rc = xattrs_add_json(session, what, typed, entry, of.json);
-    if (rc != 0) {
+    if (rc != DFS_OK) {
         json_decref(of.json);
         return rc;
     }
@@ -240,28 +240,28 @@ static int stat_file(struct cli_session *session, const struct cli_options *cli,
     add_properties(session, typed, of.json);
     if (cli->json) {
         cli_print_json(of.json);
-        return 0;
+        return DFS_OK;
     }
     servers = cli_servers_names(session);
     print_stat(of.json, entry, servers);
     json_decref(servers);
     json_decref(of.json);
-    return 0;
+    return DFS_OK;
 }
 
 /* Only regular files have blocks. */
-static int show_entry(struct cli_session *session, const struct cli_options *cli, const char *what, const char *path,
-                      const struct dfs_entry *entry)
+static enum dfs_status show_entry(struct cli_session *session, const struct cli_options *cli, const char *what,
+                                  const char *path, const struct dfs_entry *entry)
 {
     const size_t bytes = strlen(path);
     char shown[CLI_SHOWN_BYTES];
     json_t *object = entry_json(path, entry);
-    const int rc = xattrs_add_json(session, what, path, entry, object);
+    const enum dfs_status rc = xattrs_add_json(session, what, path, entry, object);
 
     (void)json_object_set_new(object, "blocks", json_array());
-    if (rc == 0 && cli->json) {
+    if (rc == DFS_OK && cli->json) {
         cli_print_json(json_incref(object));
-    } else if (rc == 0) {
+    } else if (rc == DFS_OK) {
         (void)printf("%s%s\n", cli_shown(path, shown),
                      entry->is_folder && (bytes == 0 || path[bytes - 1] != '/') ? "/" : "");
         print_attributes(entry);
@@ -271,7 +271,8 @@ static int show_entry(struct cli_session *session, const struct cli_options *cli
     return rc;
 }
 
-static int stat_one(struct cli_session *session, const struct cli_options *cli, const char *path, uint64_t version)
+static enum dfs_status stat_one(struct cli_session *session, const struct cli_options *cli, const char *path,
+                                uint64_t version)
 {
     struct known known = {.target = ""};
     const struct dfs_entry *entry = &known.job.result.entry;
@@ -281,15 +282,15 @@ static int stat_one(struct cli_session *session, const struct cli_options *cli, 
     if (version != 0)
         return stat_file(session, cli, what, path, version, entry);
     known.job.id = dfs_start_stat(session->dfs, path, 0, take_known, &known);
-    const int rc = cli_session_end(session, &known.job, what);
+    const enum dfs_status rc = cli_session_end(session, &known.job, what);
 
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     return entry_kind(entry) != DFS_KIND_FILE ? show_entry(session, cli, what, path, entry)
                                               : stat_file(session, cli, what, path, 0, entry);
 }
 
-int cli_stat(int argc, char **argv)
+enum dfs_status cli_stat(int argc, char **argv)
 {
     uint64_t version = 0;
     struct cli_session session;
@@ -297,30 +298,30 @@ int cli_stat(int argc, char **argv)
     char path[DFS_PATH_BYTES_MAX + 2];
     char what[DFS_PATH_BYTES_MAX + 16];
     int at;
-    int rc;
+    enum dfs_status rc;
 
     cli_options_init(&cli, "stat", stat_list, sizeof stat_list / sizeof stat_list[0]);
     while ((at = cli_options_next(&cli, argc, argv)) >= 0) {
         rc = cli_read_version(&cli, "version", &version);
-        if (rc >= 0)
+        if (rc != DFS_OK)
             return rc;
     }
     if (at == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
+        return DFS_BAD_USAGE;
     rc = cli_check_arguments(&cli, 1, version != 0 ? 1 : INT32_MAX, "argument PATH");
-    for (int i = cli.options.arguments_count; rc < 0 && i-- > 0;)
+    for (int i = cli.options.arguments_count; rc == DFS_OK && i-- > 0;)
         rc = cli_take_entry(&cli, cli.options.arguments[i], path);
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     (void)snprintf(what, sizeof what, "STAT %s", path);
     rc = cli_session_open(&session, &cli, true, what);
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     for (int i = 0; i < cli.options.arguments_count && session.interrupts == 0; i++) {
         (void)cli_take_entry(&cli, cli.options.arguments[i], path);
-        const int one = stat_one(&session, &cli, path, version);
+        const enum dfs_status one = stat_one(&session, &cli, path, version);
 
-        rc = one > rc ? one : rc;
+        rc = cli_worse(rc, one);
     }
     cli_session_close(&session);
     return rc;
@@ -362,7 +363,7 @@ static void print_backups(struct cli_session *session, const char *path)
     dfs_free(backup.versions);
 }
 
-int cli_versions(int argc, char **argv)
+enum dfs_status cli_versions(int argc, char **argv)
 {
     const char *path = NULL;
     struct cli_session session;
@@ -371,29 +372,29 @@ int cli_versions(int argc, char **argv)
     json_t *list;
     json_t *version;
     size_t i;
-    int rc;
+    enum dfs_status rc;
 
     cli_options_init(&cli, "versions", plain_list, sizeof plain_list / sizeof plain_list[0]);
     if (cli_options_next(&cli, argc, argv) == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
+        return DFS_BAD_USAGE;
     rc = cli_check_arguments(&cli, 1, 1, "argument PATH");
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     rc = cli_take_path(&cli, cli.options.arguments[0], &path);
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     (void)snprintf(what, sizeof what, "VERSIONS %s", path);
     rc = cli_session_open(&session, &cli, true, what);
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     list = json_array();
     rc = cli_session_do(&session, what, DFS_CLIENT_VERSIONS, &(struct dfs_m_versions){.path = dfs_text_of(path)},
                         take_versions, list);
-    if (rc == 0)
+    if (rc == DFS_OK)
         rc = older_versions_add(&session, path, list);
-    if (rc == 0 && cli.json)
+    if (rc == DFS_OK && cli.json)
         cli_print_json(json_incref(list));
-    else if (rc == 0)
+    else if (rc == DFS_OK)
         json_array_foreach(list, i, version)
         {
             char size[CLI_SIZE_BYTES];
@@ -407,7 +408,7 @@ int cli_versions(int argc, char **argv)
                          removed_ms != 0 ? "replaced or removed " : "current",
                          removed_ms != 0 ? cli_time(removed_ms, removed) : "");
         }
-    if (rc == 0 && !cli.json)
+    if (rc == DFS_OK && !cli.json)
         print_backups(&session, path);
     json_decref(list);
     cli_session_close(&session);

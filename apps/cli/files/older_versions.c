@@ -41,7 +41,7 @@ static bool add_one(struct cli_session *session, const struct removed *version, 
     return job.result.fault.status == DFS_OK || job.result.fault.status == DFS_NOT_FOUND; /* it has just expired */
 }
 
-int older_versions_add(struct cli_session *session, const char *path, json_t *list)
+enum dfs_status older_versions_add(struct cli_session *session, const char *path, json_t *list)
 {
     const struct trash_query query = {.prefix = path, .path = path, .matches = is_same};
     struct trash trash;
@@ -49,21 +49,21 @@ int older_versions_add(struct cli_session *session, const char *path, json_t *li
     bool is_whole;
 
     if (json_array_size(list) < DFS_LIST_PAGE_MAX)
-        return 0;
+        return DFS_OK;
     oldest = cli_number_of(json_array_get(list, DFS_LIST_PAGE_MAX - 1), "version");
     session->quiet = true; /* the first release cannot list its trash */
-    is_whole = trash_read(session, &query, &trash) == 0;
+    is_whole = trash_read(session, &query, &trash) == DFS_OK;
     for (size_t i = 0; i < trash.count && is_whole; i++)
         is_whole = session->interrupts == 0 &&
                    (trash.versions[i].version >= oldest || add_one(session, &trash.versions[i], list));
     session->quiet = false;
     trash_close(&trash);
     if (session->interrupts > 0)
-        return dfs_status_exit_code(DFS_ABORTED);
+        return DFS_ABORTED;
     if (!is_whole)
         (void)fprintf(stderr,
                       "dfs: versions: warning: only the newest %zu versions could be listed; "
                       "look for older ones with dfs trash ls\n",
                       json_array_size(list));
-    return 0;
+    return DFS_OK;
 }

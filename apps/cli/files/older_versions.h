@@ -6,6 +6,6 @@
 
 /* If `list`, as `dfs versions --json` prints it, is a full page, appends the older versions from the trash. Warns on
  * standard error if that fails. Returns 0, or the exit code after an interrupt. */
-int older_versions_add(struct cli_session *session, const char *path, json_t *list);
+enum dfs_status older_versions_add(struct cli_session *session, const char *path, json_t *list);
 
 #endif

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-static int start(struct cli_session *session, struct transfer_job *job, void *ctx)
+static enum dfs_status start(struct cli_session *session, struct transfer_job *job, void *ctx)
 {
     struct paths *paths = ctx;
 
@@ -16,7 +16,7 @@ static int start(struct cli_session *session, struct transfer_job *job, void *ct
     job->dfs = session->dfs;
     (void)snprintf(job->what, sizeof job->what, "%s %s", paths->verb, job->file->path);
     paths->start(session, paths, job);
-    return 0;
+    return DFS_OK;
 }
 
 static void done(const struct transfer_job *job, uint64_t ms, void *ctx)
@@ -43,12 +43,12 @@ static void add_parents(struct transfer *files, const char *path)
     }
 }
 
-static int add_below(struct cli_session *session, struct transfer *files, const char *path, bool with_links)
+static enum dfs_status add_below(struct cli_session *session, struct transfer *files, const char *path, bool with_links)
 {
     const size_t bytes = strlen(path);
     char folder[DFS_PATH_BYTES_MAX + 2];
     struct below below;
-    int rc;
+    enum dfs_status rc;
 
     (void)snprintf(folder, sizeof folder, "%.*s", (int)(bytes - (bytes > 0 && path[bytes - 1] == '/')), path);
     rc = below_read_folder(session, folder, &below);
@@ -59,31 +59,31 @@ static int add_below(struct cli_session *session, struct transfer *files, const 
     return rc;
 }
 
-int paths_run(struct paths *paths, int first)
+enum dfs_status paths_run(struct paths *paths, int first)
 {
     const struct cli_options *cli = &paths->cli;
     struct transfer files = {.words = paths->words};
     struct cli_session session;
-    int rc = -1;
+    enum dfs_status rc = DFS_OK;
 
-    for (int i = first; i < cli->options.arguments_count && rc < 0; i++) {
+    for (int i = first; i < cli->options.arguments_count && rc == DFS_OK; i++) {
         char path[DFS_PATH_BYTES_MAX + 2];
 
         rc = paths->only_folders ? cli_take_folder(cli, cli->options.arguments[i], path)
                                  : cli_take_entry(cli, cli->options.arguments[i], path);
-        if (rc < 0 && paths->with_parents)
+        if (rc == DFS_OK && paths->with_parents)
             add_parents(&files, path);
-        if (rc < 0)
+        if (rc == DFS_OK)
             transfer_add(&files, "", path, 0);
     }
-    if (rc < 0)
+    if (rc == DFS_OK)
         rc = cli_session_open(&session, cli, true, paths->verb);
-    if (rc == 0) {
+    if (rc == DFS_OK) {
         const size_t given = files.count;
 
-        for (size_t i = 0; i < given && paths->recursive && rc == 0; i++)
+        for (size_t i = 0; i < given && paths->recursive && rc == DFS_OK; i++)
             rc = add_below(&session, &files, files.files[i].path, paths->with_links);
-        if (rc == 0)
+        if (rc == DFS_OK)
             rc = transfer_run(&session, &files, start, done, paths, true);
         cli_session_close(&session);
     }
@@ -91,23 +91,23 @@ int paths_run(struct paths *paths, int first)
     return rc;
 }
 
-int paths_target(const struct cli_options *cli, const char *typed, const char *path,
-                 char ret_target[PATHS_TARGET_BYTES])
+enum dfs_status paths_target(const struct cli_options *cli, const char *typed, const char *path,
+                             char ret_target[PATHS_TARGET_BYTES])
 {
     char folder[DFS_PATH_BYTES_MAX + 1];
     const size_t bytes = strlen(typed);
     const char *target;
     char *base;
-    int rc;
+    enum dfs_status rc;
 
     if (bytes == 0 || typed[bytes - 1] != '/') {
         rc = cli_take_path(cli, typed, &target);
-        if (rc < 0)
+        if (rc == DFS_OK)
             (void)snprintf(ret_target, PATHS_TARGET_BYTES, "%s", target);
         return rc;
     }
     rc = cli_take_folder(cli, typed, folder);
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     base = dfs_path_base(path);
     (void)snprintf(ret_target, PATHS_TARGET_BYTES, "%s%s%s", folder, folder[0] != '\0' ? "/" : "", base);

@@ -19,11 +19,11 @@ struct paths {
 };
 
 /* Runs it for the arguments from `first` on. With --json prints what is at each path then. Returns the exit code. */
-int paths_run(struct paths *paths, int first);
+enum dfs_status paths_run(struct paths *paths, int first);
 
 /* Reads the new path of something. "TO/" stands for the name of `path` in that folder. Returns -1, or the exit code after a message. */
 #define PATHS_TARGET_BYTES (2 * DFS_PATH_BYTES_MAX + 2)
-int paths_target(const struct cli_options *cli, const char *typed, const char *path,
-                 char ret_target[PATHS_TARGET_BYTES]);
+enum dfs_status paths_target(const struct cli_options *cli, const char *typed, const char *path,
+                             char ret_target[PATHS_TARGET_BYTES]);
 
 #endif

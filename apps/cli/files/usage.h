@@ -4,8 +4,8 @@
 
 #include "apps/cli/cli.h"
 
-int cli_du(int argc, char **argv);
-int cli_quota(int argc, char **argv);
+enum dfs_status cli_du(int argc, char **argv);
+enum dfs_status cli_quota(int argc, char **argv);
 
 struct cli_usage_table {
     bool is_json;

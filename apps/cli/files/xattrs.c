@@ -28,19 +28,19 @@ static uint64_t xattrs_start_read(struct dfs *dfs, const char *path, bool is_dir
     return lib_start_command(dfs, DFS_CLIENT_XATTRS, &request, take, ret_xattrs, done, done_ctx);
 }
 
-int xattrs_add_json(struct cli_session *session, const char *what, const char *path, const struct dfs_entry *entry,
-                    json_t *object)
+enum dfs_status xattrs_add_json(struct cli_session *session, const char *what, const char *path,
+                                const struct dfs_entry *entry, json_t *object)
 {
     struct cli_job job = {.is_done = false};
     struct dfs_xattrs_text all;
     struct dfs_xattr xattr;
 
     if (!entry->has_xattrs)
-        return 0;
+        return DFS_OK;
     job.id = xattrs_start_read(session->dfs, path, entry->is_folder, &all, cli_job_done, &job);
     cli_session_wait(session, &job);
     if (job.result.fault.status == DFS_DENIED) /* an account can see the directories above its scope, but no more */
-        return 0;
+        return DFS_OK;
     json_t *values = json_object();
 
     for (struct dfs_text rest = {all.at, all.count}; dfs_xattrs_next(&rest, &xattr);) {

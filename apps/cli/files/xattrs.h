@@ -6,8 +6,8 @@
 #include "core/wire/xattrs.h"
 
 /* Adds "xattrs" to the object, if there are any: escaped names with values in hexadecimal. Returns the exit code. */
-int xattrs_add_json(struct cli_session *session, const char *what, const char *path, const struct dfs_entry *entry,
-                    json_t *object);
+enum dfs_status xattrs_add_json(struct cli_session *session, const char *what, const char *path,
+                                const struct dfs_entry *entry, json_t *object);
 void xattrs_print(json_t *object);
 
 #endif

@@ -105,7 +105,7 @@ static const char *fingerprint_of(const struct join *join)
 
 /* These return -1, or the exit code. */
 
-static int take_token(struct join *join)
+static enum dfs_status take_token(struct join *join)
 {
     const char *file = join->given[OPTION_TOKEN_FILE];
 
@@ -121,7 +121,7 @@ static int take_token(struct join *join)
         return cli_bad_usage(&join->cli,
                              "the token is incomplete or malformed; copy the whole line from dfs host token");
     if (strncmp(join->token.name, HOST_TOKEN_PREFIX, strlen(HOST_TOKEN_PREFIX)) == 0)
-        return -1;
+        return DFS_OK;
     const bool is_control = strncmp(join->token.name, CONTROL_TOKEN_PREFIX, strlen(CONTROL_TOKEN_PREFIX)) == 0;
 
     return cli_bad_usage(&join->cli, "this token is for dfs %s join; get one for a whole host with: dfs host token",
@@ -129,7 +129,7 @@ static int take_token(struct join *join)
 }
 
 /* A host that has joined keeps its name. */
-static int take_name(struct join *join)
+static enum dfs_status take_name(struct join *join)
 {
     json_t *own = control_read_json(join->config_dir, CONTROL_HOST_FILE);
     const bool keeps_name = own != NULL && !control_has(join->config_dir, CONTROL_REMOVED_FILE);
@@ -137,12 +137,13 @@ static int take_name(struct join *join)
 
     (void)gethostname(host_name, sizeof host_name - 1);
     const char *name = option_or(join, OPTION_NAME, keeps_name ? control_text(own, "name") : host_name);
-    const int rc = control_name_is_valid(name)
-                       ? -1
-                       : cli_bad_usage(&join->cli,
-                                       "invalid host name \"%s\"; use --name, with up to %d letters, digits, dots, "
-                                       "hyphens and underscores",
-                                       dfs_quote_text(name).text, DFS_SERVER_NAME_BYTES_MAX);
+    const enum dfs_status rc =
+        control_name_is_valid(name)
+            ? DFS_OK
+            : cli_bad_usage(&join->cli,
+                            "invalid host name \"%s\"; use --name, with up to %d letters, digits, dots, "
+                            "hyphens and underscores",
+                            dfs_quote_text(name).text, DFS_SERVER_NAME_BYTES_MAX);
 
     (void)snprintf(join->name, sizeof join->name, "%.*s", DFS_SERVER_NAME_BYTES_MAX, name);
     join->is_witness = keeps_name && json_is_true(json_object_get(own, "witness"));
@@ -150,21 +151,22 @@ static int take_name(struct join *join)
     return rc;
 }
 
-static int take_options(struct join *join, int argc, char **argv)
+static enum dfs_status take_options(struct join *join, int argc, char **argv)
 {
     struct cli_options *cli = &join->cli;
-    int rc = -1;
+    enum dfs_status rc = DFS_OK;
     int at;
 
     cli_options_init(cli, "join", option_list, sizeof option_list / sizeof option_list[0]);
-    while (rc < 0 && (at = cli_options_next(cli, argc, argv)) != DFS_OPTIONS_END) {
+    while (rc == DFS_OK && (at = cli_options_next(cli, argc, argv)) != DFS_OPTIONS_END) {
         if (at == DFS_OPTIONS_BAD)
-            return dfs_status_exit_code(DFS_BAD_USAGE);
+            return DFS_BAD_USAGE;
         join->given[at] = option_list[at].value != NULL ? cli->options.value : "";
         if (at == OPTION_DISK || at == OPTION_FAST_DISK)
             rc = host_disks_add(&join->disks, cli, cli->options.value, at == OPTION_FAST_DISK);
     }
-    if (rc >= 0 || (rc = cli_check_arguments(cli, 1, 1, "argument HOST (on which the token was created)")) >= 0)
+    if (rc != DFS_OK ||
+        (rc = cli_check_arguments(cli, 1, 1, "argument HOST (on which the token was created)")) != DFS_OK)
         return rc;
     join->cluster = cli->options.arguments[0];
     join->config_dir = option_or(join, OPTION_CONFIG_DIR, SERVICE_CONFIG_DIR);
@@ -173,7 +175,7 @@ static int take_options(struct join *join, int argc, char **argv)
             return cli_bad_usage(cli, "--address: %s", join->why.text);
         *strrchr(join->address, ':') = '\0';
     }
-    if ((rc = take_token(join)) >= 0)
+    if ((rc = take_token(join)) != DFS_OK)
         return rc;
     join->control = (struct control_join_options){.host = join->cluster,
                                                   .token = join->typed_token,
@@ -420,14 +422,14 @@ static enum dfs_status check(struct join *join)
 
 /* Steps ------------------------------------------------------------------------------------------------------------ */
 
-static int redeem_control_token(void *ctx)
+static enum dfs_status redeem_control_token(void *ctx)
 {
     const struct join *join = ctx;
 
     return control_join(&join->cli, &join->control);
 }
 
-static int add_control(struct join *join)
+static enum dfs_status add_control(struct join *join)
 {
     static const char *const stop[] = {"stop", "dfs-auth", "dfs-meta", "dfs-control", NULL};
     const bool stops =
@@ -440,9 +442,9 @@ static int add_control(struct join *join)
         dfs_why_set(&join->why, "%s. To join only as a data host, add --no-control", why.text);
         return cli_fail("JOIN", DFS_BAD_CONFIG, join->why.text);
     }
-    int rc = stops ? host_systemctl(stop) : 0;
+    enum dfs_status rc = stops ? host_systemctl(stop) : DFS_OK;
 
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     enum dfs_status status = control_join_check(&join->control, join->standing, &join->why);
 
@@ -476,7 +478,7 @@ static enum dfs_status issue(void *ctx, const char *public_key, char **ret_certi
     return status;
 }
 
-static int add_disks(struct join *join)
+static enum dfs_status add_disks(struct join *join)
 {
     const struct node_join_options options = {.config_dir = join->config_dir,
                                               .cluster = join->cluster,
@@ -484,24 +486,24 @@ static int add_disks(struct join *join)
                                               .host = join->given[OPTION_HOST],
                                               .address = join->address[0] != '\0' ? join->address : NULL,
                                               .certifier = {.ca = join->ca.certificate, .issue = issue, .ctx = join}};
-    int rc = 0;
+    enum dfs_status rc = DFS_OK;
 
-    for (join->disk = join->disks.at; join->disk < join->disks.at + join->disks.count && rc == 0; join->disk++) {
+    for (join->disk = join->disks.at; join->disk < join->disks.at + join->disks.count && rc == DFS_OK; join->disk++) {
         if (stops_server_of(join, join->disk))
             rc = host_units_stop_disk(join->disk);
-        if (rc == 0)
+        if (rc == DFS_OK)
             rc = host_disk_configure(&join->cli, join->disk, join->name, options);
     }
     return rc;
 }
 
-static int add_gateway(struct join *join)
+static enum dfs_status add_gateway(struct join *join)
 {
     json_t *reply = NULL;
     const enum dfs_status status = ask(join, json_pack("{s:s}", "verb", "gateway"), &reply, &join->why);
-    const int rc = status == DFS_OK ? host_gateway_configure(&join->gateway, control_text(reply, "account"),
-                                                             control_text(reply, "password"))
-                                    : cli_fail("JOIN", status, join->why.text);
+    const enum dfs_status rc = status == DFS_OK ? host_gateway_configure(&join->gateway, control_text(reply, "account"),
+                                                                         control_text(reply, "password"))
+                                                : cli_fail("JOIN", status, join->why.text);
 
     json_decref(reply);
     return rc;
@@ -526,20 +528,20 @@ static void print_result(const struct join *join, const struct host_roles *roles
         (void)printf("For failover, %d more control host%s must join.\n", missing, cli_plural((uint64_t)missing));
 }
 
-static int run(struct join *join)
+static enum dfs_status run(struct join *join)
 {
     const enum dfs_status status = check(join);
     struct host_progress progress = {0};
-    int rc = status == DFS_OK ? 0 : cli_fail("JOIN", status, join->why.text);
+    enum dfs_status rc = status == DFS_OK ? DFS_OK : cli_fail("JOIN", status, join->why.text);
 
     /* The control role comes first, because it is the one that the cluster may still refuse. */
-    if (rc == 0 && join->adds_control)
+    if (rc == DFS_OK && join->adds_control)
         rc = add_control(join);
-    if (rc == 0)
+    if (rc == DFS_OK)
         rc = add_disks(join);
-    if (rc == 0 && join->adds_gateway)
+    if (rc == DFS_OK && join->adds_gateway)
         rc = add_gateway(join);
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     const struct host_roles roles = {.config_dir = join->config_dir,
                                      .is_control =
@@ -551,19 +553,19 @@ static int run(struct join *join)
     if (!join->cli.json)
         host_disks_print(&join->disks);
     rc = host_progress_await(&roles, join->given[OPTION_START] != NULL, &join->agent, &progress);
-    if (rc == 0)
+    if (rc == DFS_OK)
         print_result(join, &roles, &progress);
     json_decref(progress.to_start);
     return rc;
 }
 
-int cli_join(int argc, char **argv)
+enum dfs_status cli_join(int argc, char **argv)
 {
     struct join *join = dfs_alloc_zero(sizeof *join);
-    int rc = take_options(join, argc, argv);
+    enum dfs_status rc = take_options(join, argc, argv);
 
     (void)signal(SIGPIPE, SIG_IGN);
-    if (rc < 0)
+    if (rc == DFS_OK)
         rc = run(join);
     host_disks_close(&join->disks);
     dfs_cert_close(&join->identity);

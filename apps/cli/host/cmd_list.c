@@ -95,22 +95,23 @@ static void print_rows(json_t *rows)
     }
 }
 
-int cli_host_list(int argc, char **argv)
+enum dfs_status cli_host_list(int argc, char **argv)
 {
     static const struct dfs_option list[] = {HOST_OPTION_CONFIG_DIR, CLI_OPTIONS};
     const char *config_dir = NULL;
     struct cli_session session;
     struct cli_options cli;
     json_t *hosts = NULL;
-    int rc;
+    int at;
+    enum dfs_status rc;
 
     cli_options_init(&cli, "host list", list, sizeof list / sizeof list[0]);
-    while ((rc = cli_options_next(&cli, argc, argv)) >= 0)
+    while ((at = cli_options_next(&cli, argc, argv)) >= 0)
         config_dir = cli.options.value;
-    if (rc == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
-    if ((rc = cli_check_arguments(&cli, 0, 0, "nothing")) >= 0 ||
-        (rc = host_session_open(&cli, config_dir, &session)) != 0)
+    if (at == DFS_OPTIONS_BAD)
+        return DFS_BAD_USAGE;
+    if ((rc = cli_check_arguments(&cli, 0, 0, "nothing")) != DFS_OK ||
+        (rc = host_session_open(&cli, config_dir, &session)) != DFS_OK)
         return rc;
     rc = host_inventory_read(&session, config_dir, &hosts);
     cli_session_close(&session);
@@ -118,9 +119,9 @@ int cli_host_list(int argc, char **argv)
 
     for (size_t i = 0; i < json_array_size(hosts); i++)
         (void)json_array_append_new(rows, row_of(json_array_get(hosts, i)));
-    if (rc == 0 && cli.json)
+    if (rc == DFS_OK && cli.json)
         cli_print_json(json_incref(rows));
-    else if (rc == 0)
+    else if (rc == DFS_OK)
         print_rows(rows);
     json_decref(rows);
     json_decref(hosts);

@@ -129,7 +129,7 @@ static enum dfs_status update_server(struct reconnect *reconnect, const char *na
     return status;
 }
 
-static int update_servers(void *ctx)
+static enum dfs_status update_servers(void *ctx)
 {
     struct reconnect *reconnect = ctx;
     const struct control_path ca = control_path(reconnect->directory, "ca.pem");
@@ -146,10 +146,10 @@ static int update_servers(void *ctx)
         if (status == DFS_OK)
             status = update_server(reconnect, name, config);
     }
-    return status == DFS_OK ? 0 : cli_fail(WHAT, status, reconnect->why.text);
+    return status == DFS_OK ? DFS_OK : cli_fail(WHAT, status, reconnect->why.text);
 }
 
-static int update_gateway(void *ctx)
+static enum dfs_status update_gateway(void *ctx)
 {
     struct reconnect *reconnect = ctx;
     const char *profile = json_string_value(reconnect->profile);
@@ -159,42 +159,44 @@ static int update_gateway(void *ctx)
         status = dfs_profile_change(profile,
                                     json_pack("{s:s, s:s}", "auth", reconnect->auth, "metadata", reconnect->metadata),
                                     &reconnect->why);
-    return status == DFS_OK ? 0 : cli_fail(WHAT, status, reconnect->why.text);
+    return status == DFS_OK ? DFS_OK : cli_fail(WHAT, status, reconnect->why.text);
 }
 
-static int run(struct reconnect *reconnect, const struct cli_options *cli)
+static enum dfs_status run(struct reconnect *reconnect, const struct cli_options *cli)
 {
     const bool has_systemd = host_units_apply(reconnect->directory);
     const enum dfs_status status = check(reconnect, cli->options.arguments[0]);
-    int rc = status == DFS_OK ? 0 : cli_fail(WHAT, status, reconnect->why.text);
+    enum dfs_status rc = status == DFS_OK ? DFS_OK : cli_fail(WHAT, status, reconnect->why.text);
 
-    if (rc == 0 && control_has(reconnect->directory, "ca.pem"))
+    if (rc == DFS_OK && control_has(reconnect->directory, "ca.pem"))
         rc = host_step(update_servers, reconnect, NULL);
-    if (rc == 0 && reconnect->profile != NULL)
+    if (rc == DFS_OK && reconnect->profile != NULL)
         rc = host_step(update_gateway, reconnect, NULL);
-    if (rc == 0 && reconnect->profile != NULL && has_systemd)
+    if (rc == DFS_OK && reconnect->profile != NULL && has_systemd)
         rc = host_systemctl((const char *const[]){"try-restart", "dfs-s3", NULL});
-    if (rc == 0 && cli->json)
+    if (rc == DFS_OK && cli->json)
         cli_print_json(json_pack("{s:s, s:s}", "auth", reconnect->auth, "metadata", reconnect->metadata));
-    else if (rc == 0)
+    else if (rc == DFS_OK)
         (void)printf("This host's servers now look for the cluster at %s.%s\n"
                      "Once you have run this command on all hosts, check the result with dfs status.\n",
                      cli->options.arguments[0], reconnect->profile != NULL && !has_systemd ? " Restart dfs-s3." : "");
     return rc;
 }
 
-int cli_host_reconnect(int argc, char **argv)
+enum dfs_status cli_host_reconnect(int argc, char **argv)
 {
     struct reconnect reconnect = {.servers = NULL};
     struct cli_options cli;
-    int rc;
+    int at;
+    enum dfs_status rc;
 
     cli_options_init(&cli, "host reconnect", option_list, sizeof option_list / sizeof option_list[0]);
-    while ((rc = cli_options_next(&cli, argc, argv)) >= 0)
-        reconnect.given[rc] = cli.options.value;
-    if (rc == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
-    if ((rc = cli_check_arguments(&cli, 1, 1, "argument HOST (the present name or address of a control host)")) >= 0)
+    while ((at = cli_options_next(&cli, argc, argv)) >= 0)
+        reconnect.given[at] = cli.options.value;
+    if (at == DFS_OPTIONS_BAD)
+        return DFS_BAD_USAGE;
+    if ((rc = cli_check_arguments(&cli, 1, 1, "argument HOST (the present name or address of a control host)")) !=
+        DFS_OK)
         return rc;
     (void)signal(SIGPIPE, SIG_IGN);
     reconnect.directory =

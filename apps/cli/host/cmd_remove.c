@@ -63,13 +63,13 @@ static const char *directory_of(const struct removal *removal)
 
 /* Running or dead -------------------------------------------------------------------------------------------------- */
 
-static int pause_for(struct removal *removal, dfs_duration_ns pause_ns)
+static enum dfs_status pause_for(struct removal *removal, dfs_duration_ns pause_ns)
 {
     const dfs_time_ns until = dfs_time_add(dfs_real_mono(), pause_ns);
 
     while (dfs_real_mono() < until && removal->session.interrupts == 0)
         cli_session_poll(&removal->session, (int)(POLL_NS / DFS_MILLISECONDS));
-    return removal->session.interrupts > 0 ? dfs_status_exit_code(DFS_ABORTED) : 0;
+    return removal->session.interrupts > 0 ? DFS_ABORTED : DFS_OK;
 }
 
 static bool is_own(const struct removal *removal, json_t *server)
@@ -81,11 +81,11 @@ static bool is_own(const struct removal *removal, json_t *server)
 }
 
 /* *ret_is_known: each server has either stopped, or sent a heartbeat after `since`. */
-static int read_heartbeats(struct removal *removal, dfs_time_ns since, bool *ret_is_known)
+static enum dfs_status read_heartbeats(struct removal *removal, dfs_time_ns since, bool *ret_is_known)
 {
     const uint64_t waited_ms = (dfs_real_mono() - since) / DFS_MILLISECONDS;
     json_t *servers = NULL;
-    const int rc = cli_servers_read(&removal->session, WHAT, &servers);
+    const enum dfs_status rc = cli_servers_read(&removal->session, WHAT, &servers);
 
     removal->is_running = false;
     *ret_is_known = true;
@@ -104,28 +104,28 @@ static int read_heartbeats(struct removal *removal, dfs_time_ns since, bool *ret
 
 /* Updates `is_running` and `left`. The leader lists a host that has just died as active, so only a new heartbeat
  * counts. The first question waits until a new leader has heard from the servers. */
-static int look(struct removal *removal)
+static enum dfs_status look(struct removal *removal)
 {
     const dfs_time_ns began = dfs_real_mono();
     bool is_known = false;
 
     if (removal->stopping.count == 0)
-        return 0;
-    int rc = cli_without_ask(&removal->session, WHAT, &removal->stopping, &removal->left);
+        return DFS_OK;
+    enum dfs_status rc = cli_without_ask(&removal->session, WHAT, &removal->stopping, &removal->left);
     const dfs_time_ns asked = dfs_real_mono();
 
-    while (rc == 0 && (rc = read_heartbeats(removal, began, &is_known)) == 0 && !is_known)
+    while (rc == DFS_OK && (rc = read_heartbeats(removal, began, &is_known)) == DFS_OK && !is_known)
         rc = dfs_real_mono() - asked < HEARTBEAT_NS
                  ? pause_for(removal, POLL_NS)
                  : cli_fail(WHAT, DFS_UNAVAILABLE, "this host's data servers neither work nor stop; see dfs status");
-    if (rc != 0 || removal->is_running)
+    if (rc != DFS_OK || removal->is_running)
         return rc;
     return cli_without_ask(&removal->session, WHAT, &removal->stopping, &removal->left);
 }
 
 /* Checks ----------------------------------------------------------------------------------------------------------- */
 
-static int check_control(struct removal *removal)
+static enum dfs_status check_control(struct removal *removal)
 {
     const char *directory = directory_of(removal);
 
@@ -146,7 +146,7 @@ static int check_control(struct removal *removal)
     }
     json_decref(reply);
     dfs_free(local);
-    return status == DFS_OK ? 0 : cli_fail(WHAT, status, removal->why.text);
+    return status == DFS_OK ? DFS_OK : cli_fail(WHAT, status, removal->why.text);
 }
 
 /* Orphans hold up only a running host, whose disks must be erased afterward. A dead host's removal leaves them as they
@@ -163,13 +163,13 @@ static void explain_orphans(struct removal *removal)
 }
 
 /* Whether removing the servers now would lose anything. */
-static int check_loss(struct removal *removal)
+static enum dfs_status check_loss(struct removal *removal)
 {
     const struct cli_without *left = &removal->left;
     const uint64_t last = left->nowhere_else > left->unreadable ? left->nowhere_else : left->unreadable;
 
     if (removal->given[OPTION_FORCE] != NULL && !removal->is_running)
-        return 0;
+        return DFS_OK;
     if (last > 0)
         dfs_why_set(&removal->why,
                     "no other running host has a replica of %llu block%s. Start the missing servers, or move this "
@@ -181,11 +181,11 @@ static int check_loss(struct removal *removal)
     else if (removal->is_running && left->orphans > 0)
         explain_orphans(removal);
     else
-        return 0;
+        return DFS_OK;
     return cli_fail(WHAT, DFS_REFUSED, removal->why.text);
 }
 
-static int check_drain(struct removal *removal)
+static enum dfs_status check_drain(struct removal *removal)
 {
     const struct cli_without *left = &removal->left;
     char needed[CLI_SIZE_BYTES];
@@ -204,11 +204,11 @@ static int check_drain(struct removal *removal)
     else if (left->orphans > 0)
         explain_orphans(removal);
     else
-        return 0;
+        return DFS_OK;
     return cli_fail(WHAT, DFS_REFUSED, removal->why.text);
 }
 
-static int check_servers(struct removal *removal)
+static enum dfs_status check_servers(struct removal *removal)
 {
     struct cli_stopping *stopping = &removal->stopping;
     uint32_t draining = 0;
@@ -227,21 +227,21 @@ static int check_servers(struct removal *removal)
     /* An interrupted removal has left them so. */
     for (uint32_t i = 0; i < stopping->count; i++)
         removal->is_drained[i] = draining == stopping->count;
-    const int rc = look(removal);
+    const enum dfs_status rc = look(removal);
 
-    if (rc != 0 || stopping->count == 0)
+    if (rc != DFS_OK || stopping->count == 0)
         return rc;
     return removal->is_running ? check_drain(removal) : check_loss(removal);
 }
 
 /* A drain cannot copy a block that no server has, and would wait for it without end. */
-static int check_progress(struct removal *removal)
+static enum dfs_status check_progress(struct removal *removal)
 {
     struct cli_stopping none = {.count = 0};
     struct cli_without now = {.paths = NULL};
-    int rc = cli_without_ask(&removal->session, WHAT, &none, &now);
+    enum dfs_status rc = cli_without_ask(&removal->session, WHAT, &none, &now);
 
-    if (rc != 0 || now.nowhere_else == 0 || (rc = look(removal)) != 0 || !removal->is_running)
+    if (rc != DFS_OK || now.nowhere_else == 0 || (rc = look(removal)) != DFS_OK || !removal->is_running)
         return rc;
     dfs_why_set(&removal->why,
                 "the drain cannot complete: no running server has a replica of %llu block%s. Start the missing "
@@ -252,71 +252,71 @@ static int check_progress(struct removal *removal)
 
 /* Changes ---------------------------------------------------------------------------------------------------------- */
 
-static int set_drain(struct removal *removal, uint32_t index, bool is_on)
+static enum dfs_status set_drain(struct removal *removal, uint32_t index, bool is_on)
 {
     const struct dfs_m_drain order = {.node = removal->stopping.nodes[index].node, .on = is_on};
 
     return cli_session_do(&removal->session, WHAT, DFS_CLIENT_DRAIN, &order, NULL, NULL);
 }
 
-static int undrain(struct removal *removal)
+static enum dfs_status undrain(struct removal *removal)
 {
-    int rc = 0;
+    enum dfs_status rc = DFS_OK;
 
-    for (uint32_t i = 0; i < removal->stopping.count && rc == 0; i++) {
-        rc = removal->is_drained[i] ? set_drain(removal, i, false) : 0;
-        removal->is_drained[i] = rc != 0;
+    for (uint32_t i = 0; i < removal->stopping.count && rc == DFS_OK; i++) {
+        rc = removal->is_drained[i] ? set_drain(removal, i, false) : DFS_OK;
+        removal->is_drained[i] = rc != DFS_OK;
     }
     return rc;
 }
 
 /* It also ends when the host has died. */
-static int await_drain(struct removal *removal)
+static enum dfs_status await_drain(struct removal *removal)
 {
     const bool shows = isatty(STDERR_FILENO) != 0;
     char words[CLI_WORDS_BYTES];
-    int rc = 0;
+    enum dfs_status rc = DFS_OK;
 
-    while (rc == 0 && removal->is_running && cli_drain_blocks_left(&removal->left) > 0) {
+    while (rc == DFS_OK && removal->is_running && cli_drain_blocks_left(&removal->left) > 0) {
         const uint64_t before = cli_drain_blocks_left(&removal->left);
 
         if (cli_drain_obstacle(&removal->left, words)[0] != '\0')
-            return check_drain(removal) != 0 ? dfs_status_exit_code(DFS_REFUSED) : cli_fail(WHAT, DFS_REFUSED, words);
+            return check_drain(removal) != DFS_OK ? DFS_REFUSED : cli_fail(WHAT, DFS_REFUSED, words);
         if (shows)
             (void)fprintf(stderr, "%s\033[K\r", cli_drain_left(&removal->left, words));
         rc = pause_for(removal, DRAIN_POLL_NS);
-        if (rc == 0)
+        if (rc == DFS_OK)
             rc = look(removal);
         if (shows)
             (void)fprintf(stderr, "\033[K");
-        if (rc == 0 && removal->is_running && cli_drain_blocks_left(&removal->left) >= before)
+        if (rc == DFS_OK && removal->is_running && cli_drain_blocks_left(&removal->left) >= before)
             rc = check_progress(removal);
     }
     return rc;
 }
 
-static int drain(struct removal *removal)
+static enum dfs_status drain(struct removal *removal)
 {
     char words[CLI_WORDS_BYTES];
-    int rc = 0;
+    enum dfs_status rc = DFS_OK;
 
     /* A second Ctrl-C, or one during the removal of the control role, ends this process before back_out. */
     if (!removal->cli.json)
         (void)fprintf(stderr, "draining the host; after an interruption, that continues until you repeat this "
                               "command, or run dfs node undrain\n");
-    for (uint32_t i = 0; i < removal->stopping.count && rc == 0; i++) {
+    for (uint32_t i = 0; i < removal->stopping.count && rc == DFS_OK; i++) {
         removal->is_drained[i] |= !json_is_true(json_object_get(json_array_get(removal->servers, i), "draining"));
         rc = set_drain(removal, i, true);
     }
-    if (rc == 0)
+    if (rc == DFS_OK)
         rc = look(removal);
-    if (rc == 0 && cli_drain_blocks_left(&removal->left) > 0 && !removal->cli.json)
+    if (rc == DFS_OK && cli_drain_blocks_left(&removal->left) > 0 && !removal->cli.json)
         (void)fprintf(stderr, "moving the host's blocks: %s...\n", cli_drain_left(&removal->left, words));
-    if (rc == 0)
+    if (rc == DFS_OK)
         rc = await_drain(removal);
-    if (rc == 0 && !removal->is_running && !removal->cli.json)
+    if (rc == DFS_OK && !removal->is_running && !removal->cli.json)
         (void)fprintf(stderr, "the host has stopped responding, and is treated as dead\n");
-    return rc == 0 ? check_loss(removal) : rc;
+    return rc == DFS_OK ? check_loss(removal) : rc;
 }
 
 static void explain_running_drain(const struct removal *removal)
@@ -346,35 +346,35 @@ static void back_out(struct removal *removal)
         (void)fprintf(stderr, "dfs: the host is no longer a control host; repeat this command for its other roles\n");
     if (!has_drained)
         return;
-    if (removal->session.dfs != NULL && removal->session.interrupts == 0 && undrain(removal) == 0)
+    if (removal->session.dfs != NULL && removal->session.interrupts == 0 && undrain(removal) == DFS_OK)
         (void)fprintf(stderr, "dfs: the drain was cancelled, and the host's data servers stay in the cluster\n");
     else
         explain_running_drain(removal);
 }
 
 /* Only a revocation removes a running server. The others stay out until dfs join adopts their disks. */
-static int forget_servers(struct removal *removal)
+static enum dfs_status forget_servers(struct removal *removal)
 {
-    int rc = 0;
+    enum dfs_status rc = DFS_OK;
 
-    for (uint32_t i = 0; i < removal->stopping.count && rc == 0; i++) {
+    for (uint32_t i = 0; i < removal->stopping.count && rc == DFS_OK; i++) {
         const struct dfs_m_forget order = {.node = removal->stopping.nodes[i].node,
                                            .force = true,
                                            .stays_out = true,
                                            .revoke = removal->is_running || removal->given[OPTION_REVOKE] != NULL};
 
         rc = cli_session_do(&removal->session, WHAT, DFS_CLIENT_FORGET, &order, NULL, NULL);
-        removal->is_drained[i] &= rc != 0;
+        removal->is_drained[i] &= rc != DFS_OK;
     }
     return rc;
 }
 
-static int forget_gateways(struct removal *removal)
+static enum dfs_status forget_gateways(struct removal *removal)
 {
     json_t *gateways = json_object_get(removal->host, "gateways");
-    int rc = 0;
+    enum dfs_status rc = DFS_OK;
 
-    for (size_t i = 0; i < json_array_size(gateways) && rc == 0; i++) {
+    for (size_t i = 0; i < json_array_size(gateways) && rc == DFS_OK; i++) {
         const struct dfs_m_forget order = {.service = dfs_text_of(cli_text_of(json_array_get(gateways, i), "name"))};
 
         rc = cli_session_do(&removal->session, WHAT, DFS_CLIENT_FORGET, &order, NULL, NULL);
@@ -382,7 +382,7 @@ static int forget_gateways(struct removal *removal)
     return rc;
 }
 
-static int remove_control(struct removal *removal)
+static enum dfs_status remove_control(struct removal *removal)
 {
     const char *const words[] = {"control", "remove", removal->control, "--json", "--config-dir", directory_of(removal),
                                  NULL};
@@ -391,18 +391,18 @@ static int remove_control(struct removal *removal)
     if (!removal->cli.json)
         (void)fprintf(stderr, "removing the control host, which takes up to a minute after a failure...\n");
     cli_session_close(&removal->session);
-    const int removed = host_step_command(cli_control, words, &result);
-    int rc = host_session_open(&removal->cli, removal->given[OPTION_CONFIG_DIR], &removal->session);
+    const enum dfs_status removed = host_step_command(cli_control, words, &result);
+    enum dfs_status rc = host_session_open(&removal->cli, removal->given[OPTION_CONFIG_DIR], &removal->session);
 
-    removal->has_left_control = removed == 0;
+    removal->has_left_control = removed == DFS_OK;
     removal->secrets = json_incref(json_object_get(result, "secrets"));
     json_decref(result);
-    if (removed != 0)
+    if (removed != DFS_OK)
         return removed;
     /* That may have taken a minute. */
     const bool was_running = removal->is_running;
 
-    if (rc != 0 || removal->stopping.count == 0 || (rc = look(removal)) != 0)
+    if (rc != DFS_OK || removal->stopping.count == 0 || (rc = look(removal)) != DFS_OK)
         return rc;
     return removal->is_running && !was_running ? drain(removal) : check_loss(removal);
 }
@@ -424,8 +424,8 @@ static void await_status(struct removal *removal)
     const dfs_time_ns began = dfs_real_mono();
 
     removal->session.quiet = true;
-    while (cli_session_do(&removal->session, WHAT, DFS_CLIENT_HEALTH, NULL, take_status, removal) == 0 &&
-           removal->is_listed && dfs_real_mono() - began < STATUS_NS && pause_for(removal, POLL_NS) == 0)
+    while (cli_session_do(&removal->session, WHAT, DFS_CLIENT_HEALTH, NULL, take_status, removal) == DFS_OK &&
+           removal->is_listed && dfs_real_mono() - began < STATUS_NS && pause_for(removal, POLL_NS) == DFS_OK)
         continue;
 }
 
@@ -468,57 +468,58 @@ static void print_result(const struct removal *removal)
     (void)printf("To add a host in its place, run: dfs host token%s\n", removal->control != NULL ? " --control" : "");
 }
 
-static int remove_host(struct removal *removal)
+static enum dfs_status remove_host(struct removal *removal)
 {
     json_t *control = json_object_get(removal->host, "control");
-    int rc = 0;
+    enum dfs_status rc = DFS_OK;
 
     removal->servers = json_object_get(removal->host, "servers");
     removal->control = json_is_null(control) ? NULL : cli_text_of(control, "name");
     if (removal->control != NULL)
         rc = check_control(removal);
-    if (rc == 0)
+    if (rc == DFS_OK)
         rc = check_servers(removal);
-    if (rc == 0 && removal->is_running)
+    if (rc == DFS_OK && removal->is_running)
         rc = drain(removal);
-    if (rc == 0 && removal->control != NULL)
+    if (rc == DFS_OK && removal->control != NULL)
         rc = remove_control(removal);
-    if (rc == 0 && !removal->is_running) /* its disks must accept blocks if they return */
+    if (rc == DFS_OK && !removal->is_running) /* its disks must accept blocks if they return */
         rc = undrain(removal);
-    if (rc == 0)
+    if (rc == DFS_OK)
         rc = forget_gateways(removal);
-    if (rc == 0)
+    if (rc == DFS_OK)
         rc = forget_servers(removal);
-    if (rc == 0 && removal->control != NULL)
+    if (rc == DFS_OK && removal->control != NULL)
         await_status(removal);
-    if (rc == 0)
+    if (rc == DFS_OK)
         print_result(removal);
     else
         back_out(removal);
     return rc;
 }
 
-int cli_host_remove(int argc, char **argv)
+enum dfs_status cli_host_remove(int argc, char **argv)
 {
     struct removal removal = {.host = NULL};
     struct cli_options *cli = &removal.cli;
     json_t *hosts = NULL;
-    int rc;
+    int at;
+    enum dfs_status rc;
 
     cli_options_init(cli, "host remove", option_list, sizeof option_list / sizeof option_list[0]);
-    while ((rc = cli_options_next(cli, argc, argv)) >= 0)
-        removal.given[rc] = option_list[rc].value != NULL ? cli->options.value : "";
-    if (rc == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
-    if ((rc = cli_check_arguments(cli, 1, 1, "argument NAME")) >= 0 ||
-        (rc = host_session_open(cli, removal.given[OPTION_CONFIG_DIR], &removal.session)) != 0)
+    while ((at = cli_options_next(cli, argc, argv)) >= 0)
+        removal.given[at] = option_list[at].value != NULL ? cli->options.value : "";
+    if (at == DFS_OPTIONS_BAD)
+        return DFS_BAD_USAGE;
+    if ((rc = cli_check_arguments(cli, 1, 1, "argument NAME")) != DFS_OK ||
+        (rc = host_session_open(cli, removal.given[OPTION_CONFIG_DIR], &removal.session)) != DFS_OK)
         return rc;
     rc = host_inventory_read(&removal.session, removal.given[OPTION_CONFIG_DIR], &hosts);
-    if (rc == 0)
+    if (rc == DFS_OK)
         rc = host_inventory_find(hosts, cli->options.arguments[0], &removal.host);
     for (size_t i = 0; i < json_array_size(hosts); i++)
         removal.control_hosts += !json_is_null(json_object_get(json_array_get(hosts, i), "control"));
-    if (rc == 0)
+    if (rc == DFS_OK)
         rc = remove_host(&removal);
     cli_session_close(&removal.session);
     json_decref(removal.secrets);

@@ -71,7 +71,7 @@ static const char *option_or(const struct command *command, int option, const ch
     return command->given[option] != NULL ? command->given[option] : otherwise;
 }
 
-static int refuse(enum dfs_status status, const char *words)
+static enum dfs_status refuse(enum dfs_status status, const char *words)
 {
     return cli_fail("TOKEN", status, words);
 }
@@ -93,7 +93,7 @@ static bool await_restore(const char *directory)
 
 /* All functions return 0, or the exit code. */
 
-static int open_local(struct command *command)
+static enum dfs_status open_local(struct command *command)
 {
     if (access(control_path(command->directory, "meta.json").text, R_OK) != 0)
         return refuse(DFS_DENIED, "run this command as root on a control host that is not a witness");
@@ -109,10 +109,10 @@ static int open_local(struct command *command)
     if (status == DFS_OK)
         status = dfs_become_owner(command->local.key.text, command->local.key.text, &command->why);
     control_cached_hosts(command->directory, &command->hosts);
-    return status == DFS_OK ? 0 : refuse(status, command->why.text);
+    return status == DFS_OK ? DFS_OK : refuse(status, command->why.text);
 }
 
-static int check_host(struct command *command)
+static enum dfs_status check_host(struct command *command)
 {
     struct control_etcd etcd;
 
@@ -125,10 +125,10 @@ static int check_host(struct command *command)
         return refuse(DFS_BAD_CONFIG, command->why.text);
     if (!dfs_directory_is_locked(command->directory))
         return refuse(DFS_UNREACHABLE, "dfs-control is not running on this host; run: systemctl start dfs-control");
-    return 0;
+    return DFS_OK;
 }
 
-static int admit_control(struct command *command)
+static enum dfs_status admit_control(struct command *command)
 {
     int staying = command->hosts.count == 0;
 
@@ -136,18 +136,18 @@ static int admit_control(struct command *command)
         staying += !control_is(&command->hosts.at[i], DFS_HOST_JOINING | CONTROL_HOST_LEAVING);
     (void)json_object_set_new(command->record, "control",
                               json_integer(staying < CONTROL_HOSTS_MIN ? CONTROL_HOSTS_MIN - staying : 1));
-    return 0;
+    return DFS_OK;
 }
 
 /* A host's name stands for all its data servers, although the first of them has that name too. */
-static int admit_replacement(struct command *command, struct cli_session *session)
+static enum dfs_status admit_replacement(struct command *command, struct cli_session *session)
 {
     const char *typed = command->given[OPTION_REPLACE];
     json_t *hosts = NULL;
     json_t *ids = json_array();
     json_t *host;
     size_t index;
-    const int rc = host_inventory_read(session, command->directory, &hosts);
+    const enum dfs_status rc = host_inventory_read(session, command->directory, &hosts);
 
     json_array_foreach(hosts, index, host)
     {
@@ -165,14 +165,14 @@ static int admit_replacement(struct command *command, struct cli_session *sessio
     }
     json_decref(hosts);
     (void)json_object_set_new(command->record, "replaces", ids);
-    if (rc == 0 && json_array_size(ids) == 0)
+    if (rc == DFS_OK && json_array_size(ids) == 0)
         return refuse(DFS_NOT_FOUND,
                       "--replace: no host or data server has this name; see dfs host list and dfs node list");
     return rc;
 }
 
 /* An existing account is kept, because other gateways may be using it. */
-static int create_account(struct command *command, const char *account, const char *root)
+static enum dfs_status create_account(struct command *command, const char *account, const char *root)
 {
     char password[DFS_SECRET_TEXT_BYTES];
     struct dfs_conf_text answer = {0};
@@ -204,36 +204,36 @@ static int create_account(struct command *command, const char *account, const ch
         (void)fprintf(stderr,
                       "dfs: warning: the account %s exists, and keeps its root; for another one, add --account NAME\n",
                       dfs_quote_text(account).text);
-    return status == DFS_OK || status == DFS_EXISTS ? 0 : refuse(status, command->why.text);
+    return status == DFS_OK || status == DFS_EXISTS ? DFS_OK : refuse(status, command->why.text);
 }
 
-static int admit_gateway(struct command *command, struct cli_session *session)
+static enum dfs_status admit_gateway(struct command *command, struct cli_session *session)
 {
     const char *account = option_or(command, OPTION_ACCOUNT, ACCOUNT_DEFAULT);
     char root[DFS_PATH_BYTES_MAX + 1];
     struct cli_job job = {.is_done = false};
-    int rc = cli_take_folder(&command->cli, option_or(command, OPTION_ROOT, ROOT_DEFAULT), root);
+    enum dfs_status rc = cli_take_folder(&command->cli, option_or(command, OPTION_ROOT, ROOT_DEFAULT), root);
 
-    if (rc >= 0 || (rc = create_account(command, account, root)) != 0)
+    if (rc != DFS_OK || (rc = create_account(command, account, root)) != DFS_OK)
         return rc;
     (void)json_object_set_new(command->record, "gateway", json_string(account));
     if (root[0] == '\0')
-        return 0;
+        return DFS_OK;
     job.id = dfs_start_make_folder(session->dfs, root, true, NULL, cli_job_done, &job);
     return cli_session_end(session, &job, "TOKEN");
 }
 
-static int ask_cluster(struct command *command)
+static enum dfs_status ask_cluster(struct command *command)
 {
     struct cli_session session;
 
     if (command->given[OPTION_REPLACE] == NULL && command->given[OPTION_GATEWAY] == NULL)
-        return 0;
-    int rc = cli_host_session_administer(command->directory, 0, "TOKEN", &session);
+        return DFS_OK;
+    enum dfs_status rc = cli_host_session_administer(command->directory, 0, "TOKEN", &session);
 
-    if (rc == 0 && command->given[OPTION_REPLACE] != NULL)
+    if (rc == DFS_OK && command->given[OPTION_REPLACE] != NULL)
         rc = admit_replacement(command, &session);
-    if (rc == 0 && command->given[OPTION_GATEWAY] != NULL)
+    if (rc == DFS_OK && command->given[OPTION_GATEWAY] != NULL)
         rc = admit_gateway(command, &session);
     cli_session_close(&session);
     return rc;
@@ -254,18 +254,18 @@ static void find_address(const struct command *command, char ret_text[DFS_ADDRES
         dfs_address_print(listed, ret_text);
 }
 
-static int create(struct command *command)
+static enum dfs_status create(struct command *command)
 {
     const bool is_only_gateway = command->given[OPTION_GATEWAY] != NULL && command->given[OPTION_CONTROL] == NULL &&
                                  command->given[OPTION_REPLACE] == NULL;
     char address[DFS_ADDRESS_TEXT_BYTES];
     json_t *invitation = NULL;
-    int rc = check_host(command);
+    enum dfs_status rc = check_host(command);
 
     (void)json_object_set_new(command->record, "disks", json_boolean(!is_only_gateway));
-    if (rc == 0 && command->given[OPTION_CONTROL] != NULL)
+    if (rc == DFS_OK && command->given[OPTION_CONTROL] != NULL)
         rc = admit_control(command);
-    if (rc != 0 || (rc = ask_cluster(command)) != 0)
+    if (rc != DFS_OK || (rc = ask_cluster(command)) != DFS_OK)
         return rc;
     find_address(command, address);
     const enum dfs_status status = host_invite(&command->local, address, json_incref(command->record), command->life_s,
@@ -281,10 +281,10 @@ static int create(struct command *command)
     else
         (void)printf("%s\n", control_text(invitation, "join"));
     json_decref(invitation);
-    return 0;
+    return DFS_OK;
 }
 
-static int revoke_all(const struct command *command)
+static enum dfs_status revoke_all(const struct command *command)
 {
     const unsigned count = host_token_revoke_all(command->directory);
 
@@ -292,20 +292,21 @@ static int revoke_all(const struct command *command)
         cli_print_json(json_pack("{s:i}", "revoked", count));
     else
         (void)printf("revoked %u token%s of %s\n", count, cli_plural(count), command->local.name);
-    return 0;
+    return DFS_OK;
 }
 
-static int run(struct command *command, int argc, char **argv)
+static enum dfs_status run(struct command *command, int argc, char **argv)
 {
     struct cli_options *cli = &command->cli;
-    int rc;
+    int at;
+    enum dfs_status rc;
 
     cli_options_init(cli, "host token", option_list, sizeof option_list / sizeof option_list[0]);
-    while ((rc = cli_options_next(cli, argc, argv)) >= 0)
-        command->given[rc] = option_list[rc].value != NULL ? cli->options.value : "";
-    if (rc == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
-    if ((rc = cli_check_arguments(cli, 0, 0, "nothing")) >= 0)
+    while ((at = cli_options_next(cli, argc, argv)) >= 0)
+        command->given[at] = option_list[at].value != NULL ? cli->options.value : "";
+    if (at == DFS_OPTIONS_BAD)
+        return DFS_BAD_USAGE;
+    if ((rc = cli_check_arguments(cli, 0, 0, "nothing")) != DFS_OK)
         return rc;
     if (command->given[OPTION_GATEWAY] == NULL &&
         (command->given[OPTION_ROOT] != NULL || command->given[OPTION_ACCOUNT] != NULL))
@@ -315,18 +316,19 @@ static int run(struct command *command, int argc, char **argv)
     command->directory = option_or(command, OPTION_CONFIG_DIR, SERVICE_CONFIG_DIR);
     command->life = option_or(command, OPTION_EXPIRES,
                               command->given[OPTION_CONTROL] != NULL ? HOST_INVITE_CONTROL_LIFE : HOST_INVITE_LIFE);
-    if ((rc = host_invite_read_life(cli, command->life, &command->life_s)) >= 0 || (rc = open_local(command)) != 0)
+    if ((rc = host_invite_read_life(cli, command->life, &command->life_s)) != DFS_OK ||
+        (rc = open_local(command)) != DFS_OK)
         return rc;
     return command->given[OPTION_REVOKE] != NULL ? revoke_all(command) : create(command);
 }
 
-int cli_host_token(int argc, char **argv)
+enum dfs_status cli_host_token(int argc, char **argv)
 {
     struct command *command = dfs_alloc_zero(sizeof *command);
 
     command->record = json_object();
     (void)signal(SIGPIPE, SIG_IGN);
-    const int rc = run(command, argc, argv);
+    const enum dfs_status rc = run(command, argc, argv);
 
     json_decref(command->record);
     dfs_free(command);

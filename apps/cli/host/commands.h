@@ -7,10 +7,10 @@
 #define HOST_OPTION_CONFIG_DIR \
     {"config-dir", 0, "DIR", "this host's configuration directory; default: " SERVICE_CONFIG_DIR}
 
-int cli_join(int argc, char **argv);
-int cli_host_list(int argc, char **argv);
-int cli_host_token(int argc, char **argv);
-int cli_host_remove(int argc, char **argv);
-int cli_host_reconnect(int argc, char **argv);
+enum dfs_status cli_join(int argc, char **argv);
+enum dfs_status cli_host_list(int argc, char **argv);
+enum dfs_status cli_host_token(int argc, char **argv);
+enum dfs_status cli_host_remove(int argc, char **argv);
+enum dfs_status cli_host_reconnect(int argc, char **argv);
 
 #endif

@@ -20,7 +20,7 @@
 
 #define NUMBER_BYTES 5 /* "-128" and its end */
 
-int host_disks_add(struct host_disks *disks, const struct cli_options *cli, const char *typed, bool is_fast)
+enum dfs_status host_disks_add(struct host_disks *disks, const struct cli_options *cli, const char *typed, bool is_fast)
 {
     json_t *text = json_string(typed);
     const bool is_text = text != NULL && typed[0] != '\0';
@@ -32,7 +32,7 @@ int host_disks_add(struct host_disks *disks, const struct cli_options *cli, cons
         return cli_bad_usage(cli, "--disk can be given at most %d times; add the others with dfs join", HOST_DISKS_MAX);
     disks->at[disks->count++] =
         (struct host_disk){.typed = typed, .is_fast = is_fast, .path = dfs_path_absolute(typed)};
-    return -1;
+    return DFS_OK;
 }
 
 void host_disks_close(struct host_disks *disks)
@@ -246,7 +246,7 @@ struct configuring {
     struct node_join_options options;
 };
 
-static int configure(void *ctx)
+static enum dfs_status configure(void *ctx)
 {
     const struct configuring *configuring = ctx;
 
@@ -277,11 +277,11 @@ static json_t *server_name_of(const char *config_dir, const struct host_disk *di
     return name;
 }
 
-int host_disk_configure(const struct cli_options *cli, const struct host_disk *disk, const char *host_name,
-                        struct node_join_options options)
+enum dfs_status host_disk_configure(const struct cli_options *cli, const struct host_disk *disk, const char *host_name,
+                                    struct node_join_options options)
 {
     if (disk->kind == HOST_DISK_CONFIGURED)
-        return 0;
+        return DFS_OK;
     json_t *name = server_name_of(options.config_dir, disk, host_name);
 
     options.disk = disk->path;
@@ -289,7 +289,7 @@ int host_disk_configure(const struct cli_options *cli, const struct host_disk *d
     options.file_name = disk->name;
     options.server_name = json_string_value(name);
     options.replaced = disk->kind == HOST_DISK_ADOPTED || disk->kind == HOST_DISK_EMPTY ? &disk->node : NULL;
-    const int rc = host_step(configure, &(struct configuring){*cli, options}, NULL);
+    const enum dfs_status rc = host_step(configure, &(struct configuring){*cli, options}, NULL);
 
     json_decref(name);
     return rc;

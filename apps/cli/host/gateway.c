@@ -83,7 +83,7 @@ enum dfs_status host_gateway_check(const struct host_gateway *gateway, struct df
 }
 
 /* Runs as the gateway's user, so that no link in its directory can make root overwrite a file. */
-static int write_state(void *ctx)
+static enum dfs_status write_state(void *ctx)
 {
     const struct setup *setup = ctx;
     const char *const directories[] = {setup->state.text, NULL};
@@ -114,9 +114,9 @@ static int write_state(void *ctx)
         status = making_text(setup->state.text, "password", "", setup->password, &why);
     if (status != DFS_OK)
         return cli_fail("JOIN", status, why.text);
-    const int rc = host_step_command(cli_login, login, NULL);
+    const enum dfs_status rc = host_step_command(cli_login, login, NULL);
 
-    if (rc != 0) {
+    if (rc != DFS_OK) {
         (void)fprintf(stderr,
                       "dfs: join: if the account %s has another password, use a token for a new account: "
                       "dfs host token --gateway --account NAME\n",
@@ -127,7 +127,7 @@ static int write_state(void *ctx)
     status = dfs_profile_change(
         profile.text,
         json_pack("{s:s, s:n, s:n, s:n}", "password_file", "password", "login", "token", "token_expires_s"), &why);
-    return status == DFS_OK ? 0 : cli_fail("JOIN", status, why.text);
+    return status == DFS_OK ? DFS_OK : cli_fail("JOIN", status, why.text);
 }
 
 static json_t *config_of(const struct setup *setup)
@@ -170,7 +170,7 @@ static enum dfs_status write_config(const struct setup *setup, struct dfs_why *r
     return status == DFS_OK ? control_sync_directory(directory, ret_why) : status;
 }
 
-int host_gateway_configure(const struct host_gateway *gateway, const char *account, const char *password)
+enum dfs_status host_gateway_configure(const struct host_gateway *gateway, const char *account, const char *password)
 {
     char *directory = dfs_path_absolute(gateway->config_dir);
     struct setup setup = {gateway, account, password, control_path(directory, "s3")};
@@ -180,15 +180,15 @@ int host_gateway_configure(const struct host_gateway *gateway, const char *accou
     /* The package creates that directory. */
     if (strcmp(gateway->config_dir, SERVICE_CONFIG_DIR) == 0 && dfs_directory_exists(STATE_DIR))
         (void)snprintf(setup.state.text, sizeof setup.state.text, STATE_DIR);
-    const int rc = host_step(write_state, &setup, NULL);
+    const enum dfs_status rc = host_step(write_state, &setup, NULL);
 
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     enum dfs_status status = dfs_directory_make(gateway->config_dir, 0755, &why);
 
     if (status == DFS_OK)
         status = write_config(&setup, &why);
-    return status == DFS_OK ? 0 : cli_fail("JOIN", status, why.text);
+    return status == DFS_OK ? DFS_OK : cli_fail("JOIN", status, why.text);
 }
 
 json_t *host_gateway_profile(const char *config_dir)

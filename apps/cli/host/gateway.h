@@ -22,7 +22,7 @@ bool host_gateway_is_configured(const char *config_dir);
 enum dfs_status host_gateway_check(const struct host_gateway *gateway, struct dfs_why *ret_why);
 
 /* Logs in with the account, and writes the profile and s3.json. Returns the exit code. */
-int host_gateway_configure(const struct host_gateway *gateway, const char *account, const char *password);
+enum dfs_status host_gateway_configure(const struct host_gateway *gateway, const char *account, const char *password);
 
 /* The path of the configured gateway's profile. */
 json_t *host_gateway_profile(const char *config_dir);

@@ -117,7 +117,7 @@ static enum dfs_status check(struct first_host *first)
 
 /* Steps ------------------------------------------------------------------------------------------------------------ */
 
-static int create(void *ctx)
+static enum dfs_status create(void *ctx)
 {
     const struct first_host *first = ctx;
 
@@ -138,7 +138,7 @@ static enum dfs_status issue(void *ctx, const char *public_key, char **ret_certi
     return status;
 }
 
-static int configure_disks(struct first_host *first)
+static enum dfs_status configure_disks(struct first_host *first)
 {
     const struct host_init *init = first->init;
     json_t *ca = control_read_text(control_path(init->config_dir, "ca.pem").text);
@@ -148,15 +148,15 @@ static int configure_disks(struct first_host *first)
         .zone = init->zone,
         .host = init->machine,
         .certifier = {.ca = ca != NULL ? json_string_value(ca) : "", .issue = issue, .ctx = &first->local.auth}};
-    int rc = 0;
+    enum dfs_status rc = DFS_OK;
 
-    for (int i = 0; i < init->disks->count && rc == 0; i++)
+    for (int i = 0; i < init->disks->count && rc == DFS_OK; i++)
         rc = host_disk_configure(init->cli, &init->disks->at[i], first->local.name, options);
     json_decref(ca);
     return rc;
 }
 
-static int invite(void *ctx)
+static enum dfs_status invite(void *ctx)
 {
     struct first_host *first = ctx;
     const struct control_local *local = &first->local;
@@ -170,7 +170,7 @@ static int invite(void *ctx)
     if (status != DFS_OK)
         return cli_fail("INIT", status, first->why.text);
     cli_print_json(invitation);
-    return 0;
+    return DFS_OK;
 }
 
 /* Printing --------------------------------------------------------------------------------------------------------- */
@@ -210,20 +210,20 @@ static void print_next(const struct first_host *first, const struct host_progres
         (void)fprintf(stderr, "dfs: warning: failover needs etcd on all three hosts; install etcd-server here first\n");
 }
 
-static int complete(struct first_host *first)
+static enum dfs_status complete(struct first_host *first)
 {
     const struct host_init *init = first->init;
     const struct host_roles roles = {.config_dir = init->config_dir, .is_control = true, .disks = init->disks};
     struct host_progress progress = {0};
     json_t *invitation = NULL;
     const enum dfs_status status = control_local_read(init->config_dir, &first->local, &first->why);
-    int rc = status == DFS_OK ? configure_disks(first) : cli_fail("INIT", status, first->why.text);
+    enum dfs_status rc = status == DFS_OK ? configure_disks(first) : cli_fail("INIT", status, first->why.text);
 
-    if (rc == 0 && !init->cli->json)
+    if (rc == DFS_OK && !init->cli->json)
         host_disks_print(init->disks);
-    if (rc == 0)
+    if (rc == DFS_OK)
         rc = host_step(invite, first, &invitation);
-    if (rc == 0) {
+    if (rc == DFS_OK) {
         const struct control_route own = control_route_to(&first->local, NULL);
 
         (void)json_object_update(first->result, invitation);
@@ -231,20 +231,20 @@ static int complete(struct first_host *first)
     }
     (void)json_object_update_new(first->result, json_pack("{s:o, s:b, s:O?}", "disks", host_disks_json(init->disks),
                                                           "working", progress.is_working, "start", progress.to_start));
-    if (rc == 0 && !init->cli->json)
+    if (rc == DFS_OK && !init->cli->json)
         print_next(first, &progress);
     json_decref(progress.to_start);
     json_decref(invitation);
     return rc;
 }
 
-static int run(struct first_host *first)
+static enum dfs_status run(struct first_host *first)
 {
     const struct host_init *init = first->init;
-    int rc =
+    enum dfs_status rc =
         host_invite_read_life(init->cli, init->life != NULL ? init->life : HOST_INVITE_CONTROL_LIFE, &first->life_s);
 
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     const enum dfs_status status = check(first);
 
@@ -252,7 +252,7 @@ static int run(struct first_host *first)
         return cli_fail("INIT", status, first->why.text);
     if (init->exists)
         first->result = json_pack("{s:o}", "cluster", making_id_json(&first->local.meta.cluster));
-    else if ((rc = host_step(create, first, &first->result)) != 0)
+    else if ((rc = host_step(create, first, &first->result)) != DFS_OK)
         return rc;
     if (!init->cli->json)
         print_secrets(first);
@@ -262,13 +262,13 @@ static int run(struct first_host *first)
     return rc;
 }
 
-int host_init(const struct host_init *init)
+enum dfs_status host_init(const struct host_init *init)
 {
     struct first_host *first = dfs_alloc_zero(sizeof *first);
 
     first->init = init;
     (void)signal(SIGPIPE, SIG_IGN);
-    const int rc = run(first);
+    const enum dfs_status rc = run(first);
 
     json_decref(first->result);
     dfs_free(first);

@@ -20,7 +20,7 @@ static bool is_on_control_host(const char *config_dir)
     return access(control_path(config_dir != NULL ? config_dir : SERVICE_CONFIG_DIR, "meta.json").text, R_OK) == 0;
 }
 
-int host_session_open(const struct cli_options *cli, const char *config_dir, struct cli_session *session)
+enum dfs_status host_session_open(const struct cli_options *cli, const char *config_dir, struct cli_session *session)
 {
     if (config_dir != NULL || (cli->profile == NULL && getenv("DFS_PROFILE") == NULL && is_on_control_host(NULL)))
         return cli_host_session_administer(config_dir != NULL ? config_dir : SERVICE_CONFIG_DIR, 0, "HOST", session);
@@ -180,18 +180,18 @@ static void take_list(void *ctx, const struct dfs_client_result *result)
         control_hosts_from_wire(result->message, ctx);
 }
 
-int host_inventory_read(struct cli_session *session, const char *config_dir, json_t **ret_hosts)
+enum dfs_status host_inventory_read(struct cli_session *session, const char *config_dir, json_t **ret_hosts)
 {
     static const struct dfs_m_hosts message;
     struct control_hosts list = {0};
     json_t *services = json_pack("{s:i}", "services_total", 1);
     json_t *servers = NULL;
     json_t *hosts = json_array();
-    int rc = cli_session_do(session, "HOST", DFS_CLIENT_HOSTS, &message, take_list, &list);
+    enum dfs_status rc = cli_session_do(session, "HOST", DFS_CLIENT_HOSTS, &message, take_list, &list);
 
-    if (rc == 0)
+    if (rc == DFS_OK)
         rc = cli_servers_read(session, "HOST", &servers);
-    if (rc == 0)
+    if (rc == DFS_OK)
         rc = cli_services_read(session, services);
     add_servers(hosts, servers);
     for (const struct control_host *host = list.at; host < list.at + list.count; host++) {
@@ -209,7 +209,7 @@ int host_inventory_read(struct cli_session *session, const char *config_dir, jso
     return rc;
 }
 
-int host_inventory_find(json_t *hosts, const char *typed, json_t **ret_host)
+enum dfs_status host_inventory_find(json_t *hosts, const char *typed, json_t **ret_host)
 {
     struct dfs_why why;
     unsigned count = 0;
@@ -225,7 +225,7 @@ int host_inventory_find(json_t *hosts, const char *typed, json_t **ret_host)
         }
     }
     if (count == 1)
-        return 0;
+        return DFS_OK;
     if (count == 0)
         dfs_why_set(&why, "no host has the name or address \"%s\"; see dfs host list", dfs_quote_text(typed).text);
     else

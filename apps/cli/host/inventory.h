@@ -11,7 +11,7 @@
 
 /* Root on a control host needs no login, also in another directory than the default. `config_dir` may be NULL. Returns
  * 0, or the exit code. */
-int host_session_open(const struct cli_options *cli, const char *config_dir, struct cli_session *session);
+enum dfs_status host_session_open(const struct cli_options *cli, const char *config_dir, struct cli_session *session);
 
 /*
  * *ret_hosts gets an array of objects, in the order of their names. Returns 0, or the exit code.
@@ -21,10 +21,10 @@ int host_session_open(const struct cli_options *cli, const char *config_dir, str
  *     servers         as dfs node list --json prints them, the longest name first
  *     gateways        as dfs status --json prints them
  */
-int host_inventory_read(struct cli_session *session, const char *config_dir, json_t **ret_hosts);
+enum dfs_status host_inventory_read(struct cli_session *session, const char *config_dir, json_t **ret_hosts);
 
 /* Finds a host by its name or IP address. Returns 0, or the exit code after printing that there is none, or several. */
-int host_inventory_find(json_t *hosts, const char *typed, json_t **ret_host);
+enum dfs_status host_inventory_find(json_t *hosts, const char *typed, json_t **ret_host);
 
 /* Whether a data server of `servers` is stopped or dead. */
 bool host_server_is_stopped(json_t *server);

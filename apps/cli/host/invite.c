@@ -13,7 +13,7 @@
 
 #define LIFE_MAX_S (INT64_C(30) * 86400)
 
-int host_invite_read_life(const struct cli_options *cli, const char *life, uint64_t *ret_life_s)
+enum dfs_status host_invite_read_life(const struct cli_options *cli, const char *life, uint64_t *ret_life_s)
 {
     struct dfs_why why;
     int64_t life_ns;
@@ -23,7 +23,7 @@ int host_invite_read_life(const struct cli_options *cli, const char *life, uint6
     if (life_ns < (int64_t)DFS_SECONDS || life_ns / (int64_t)DFS_SECONDS > LIFE_MAX_S)
         return cli_bad_usage(cli, "--expires must be from 1s to 30d");
     *ret_life_s = (uint64_t)life_ns / DFS_SECONDS;
-    return -1;
+    return DFS_OK;
 }
 
 void host_invite_address(const char *name, unsigned port, char ret_text[DFS_ADDRESS_TEXT_BYTES])

@@ -158,7 +158,7 @@ static struct lack find_lack(struct waiter *waiter)
     return lack;
 }
 
-static int give_up(const struct host_roles *roles, const struct lack *lack)
+static enum dfs_status give_up(const struct host_roles *roles, const struct lack *lack)
 {
     char *findings = dfs_order_findings(control_path(roles->config_dir, "meta.json").text);
     struct dfs_why why;
@@ -171,7 +171,7 @@ static int give_up(const struct host_roles *roles, const struct lack *lack)
     return cli_fail("JOIN", DFS_UNAVAILABLE, why.text);
 }
 
-static int await(struct waiter *waiter)
+static enum dfs_status await(struct waiter *waiter)
 {
     const dfs_time_ns began = dfs_real_mono();
     dfs_time_ns reported_at = began;
@@ -183,7 +183,7 @@ static int await(struct waiter *waiter)
         char shown[CLI_SHOWN_BYTES];
 
         if (lack.why.text[0] == '\0')
-            return 0;
+            return DFS_OK;
         if (lack.is_final)
             return cli_fail("JOIN", DFS_REFUSED, lack.why.text);
         if (!lack.is_lasting)
@@ -198,18 +198,18 @@ static int await(struct waiter *waiter)
     }
 }
 
-int host_progress_await(const struct host_roles *roles, bool starts, const struct dfs_addr *agent,
-                        struct host_progress *ret_progress)
+enum dfs_status host_progress_await(const struct host_roles *roles, bool starts, const struct dfs_addr *agent,
+                                    struct host_progress *ret_progress)
 {
     struct waiter waiter = {.roles = roles, .agent = agent};
     const bool uses_systemd = starts && host_units_apply(roles->config_dir);
-    int rc = uses_systemd ? host_units_start(roles) : 0;
+    enum dfs_status rc = uses_systemd ? host_units_start(roles) : DFS_OK;
 
     *ret_progress = (struct host_progress){.to_start = uses_systemd ? json_array() : host_units_missing(roles)};
-    if (rc != 0 || json_array_size(ret_progress->to_start) > 0)
+    if (rc != DFS_OK || json_array_size(ret_progress->to_start) > 0)
         return rc;
     rc = await(&waiter);
-    ret_progress->is_working = rc == 0;
+    ret_progress->is_working = rc == DFS_OK;
     ret_progress->control_hosts = waiter.control_hosts;
     return rc;
 }

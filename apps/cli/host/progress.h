@@ -12,8 +12,8 @@ struct host_progress {
 
 /* With `starts`, starts the servers if systemd can. If all of them run, waits until the agent at `agent` reports them
  * as working. Returns the exit code, after printing why they are not. */
-int host_progress_await(const struct host_roles *roles, bool starts, const struct dfs_addr *agent,
-                        struct host_progress *ret_progress);
+enum dfs_status host_progress_await(const struct host_roles *roles, bool starts, const struct dfs_addr *agent,
+                                    struct host_progress *ret_progress);
 
 /* Prints what to start, if anything. `again` is how to check the result afterward. */
 void host_progress_print(const struct host_progress *progress, const char *again);

@@ -13,9 +13,10 @@
 
 #define WORDS_MAX 16
 
-int host_step(int (*run)(void *ctx), void *ctx, json_t **ret_output)
+enum dfs_status host_step(enum dfs_status (*run)(void *ctx), void *ctx, json_t **ret_output)
 {
     const int output = memfd_create("step", MFD_CLOEXEC);
+    enum dfs_status status = DFS_OK;
     int code = 0;
 
     (void)fflush(NULL);
@@ -23,29 +24,31 @@ int host_step(int (*run)(void *ctx), void *ctx, json_t **ret_output)
 
     if (pid == 0) {
         (void)dup2(output, STDOUT_FILENO);
-        code = run(ctx);
+        status = run(ctx);
         (void)fflush(NULL);
-        _exit(code);
+        _exit((int)status);
     }
     if (pid < 0)
-        code = cli_fail("STEP", DFS_IO, strerror(errno));
+        status = cli_fail("STEP", DFS_IO, strerror(errno));
     while (pid > 0 && waitpid(pid, &code, 0) < 0 && errno == EINTR)
         continue;
-    if (pid > 0)
-        code = WIFEXITED(code) ? WEXITSTATUS(code) : cli_fail("STEP", DFS_ABORTED, "interrupted; repeat the command");
+    if (pid > 0 && WIFEXITED(code))
+        status = (enum dfs_status)WEXITSTATUS(code);
+    else if (pid > 0)
+        status = cli_fail("STEP", DFS_ABORTED, "interrupted; repeat the command");
     if (ret_output != NULL)
         *ret_output = pid > 0 && lseek(output, 0, SEEK_SET) == 0 ? json_loadfd(output, 0, NULL) : NULL;
     if (output >= 0)
         (void)close(output);
-    return code;
+    return status;
 }
 
 struct call {
-    int (*command)(int argc, char **argv);
+    enum dfs_status (*command)(int argc, char **argv);
     const char *const *words;
 };
 
-static int call_command(void *ctx)
+static enum dfs_status call_command(void *ctx)
 {
     const struct call *call = ctx;
     char *argv[WORDS_MAX + 1] = {NULL};
@@ -57,14 +60,15 @@ static int call_command(void *ctx)
         DFS_ASSERT(argc < WORDS_MAX);
         argv[argc] = memcpy(dfs_alloc(bytes), call->words[argc], bytes);
     }
-    const int rc = call->command(argc, argv);
+    const enum dfs_status rc = call->command(argc, argv);
 
     while (argc > 0)
         dfs_free(argv[--argc]);
     return rc;
 }
 
-int host_step_command(int (*command)(int argc, char **argv), const char *const words[], json_t **ret_output)
+enum dfs_status host_step_command(enum dfs_status (*command)(int argc, char **argv), const char *const words[],
+                                  json_t **ret_output)
 {
     return host_step(call_command, &(struct call){command, words}, ret_output);
 }

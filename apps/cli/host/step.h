@@ -4,11 +4,14 @@
 
 #include <jansson.h>
 
-/* Returns the exit code of run(ctx), which prints its own errors. Its standard output is not shown. With `ret_output`,
+#include "core/base/status.h"
+
+/* Returns the status of run(ctx), which prints its own errors. Its standard output is not shown. With `ret_output`,
  * the caller gets it as JSON, or NULL, and releases it. No other thread may be running. */
-int host_step(int (*run)(void *ctx), void *ctx, json_t **ret_output);
+enum dfs_status host_step(enum dfs_status (*run)(void *ctx), void *ctx, json_t **ret_output);
 
 /* The same for a command of dfs. `words` are its name and arguments, and end with NULL. */
-int host_step_command(int (*command)(int argc, char **argv), const char *const words[], json_t **ret_output);
+enum dfs_status host_step_command(enum dfs_status (*command)(int argc, char **argv), const char *const words[],
+                                  json_t **ret_output);
 
 #endif

@@ -24,7 +24,7 @@ bool host_units_apply(const char *config_dir)
     return strcmp(config_dir, SERVICE_CONFIG_DIR) == 0 && dfs_directory_exists("/run/systemd/system");
 }
 
-int host_systemctl(const char *const words[])
+enum dfs_status host_systemctl(const char *const words[])
 {
     char texts[WORDS_MAX][sizeof(struct unit)] = {"systemctl", "--quiet"};
     char *argv[WORDS_MAX + 1] = {texts[0], texts[1]};
@@ -44,7 +44,7 @@ int host_systemctl(const char *const words[])
     while (error == 0 && waitpid(pid, &code, 0) < 0 && errno == EINTR)
         continue;
     if (code == 0)
-        return 0;
+        return DFS_OK;
     if (error != 0)
         dfs_why_set(&why, "cannot run systemctl: %s", strerror(error));
     else
@@ -61,7 +61,7 @@ static struct unit unit_of(const struct host_disk *disk)
     return unit;
 }
 
-int host_units_stop_disk(const struct host_disk *disk)
+enum dfs_status host_units_stop_disk(const struct host_disk *disk)
 {
     const struct unit unit = unit_of(disk);
 
@@ -75,22 +75,22 @@ json_t *host_units_stop_advice(const char *config_dir, const struct host_disk *d
     return json_sprintf("stop the dfs-data that runs with %s.json", disk->name);
 }
 
-static int enable(const char *unit)
+static enum dfs_status enable(const char *unit)
 {
     return host_systemctl((const char *const[]){"enable", "--now", unit, NULL});
 }
 
-int host_units_start(const struct host_roles *roles)
+enum dfs_status host_units_start(const struct host_roles *roles)
 {
-    int rc = roles->is_control ? enable("dfs-auth") : 0;
+    enum dfs_status rc = roles->is_control ? enable("dfs-auth") : DFS_OK;
 
-    if (rc == 0 && roles->is_control)
+    if (rc == DFS_OK && roles->is_control)
         rc = enable("dfs-control");
-    if (rc == 0 && roles->is_control)
+    if (rc == DFS_OK && roles->is_control)
         rc = enable("dfs-meta");
-    for (int i = 0; i < roles->disks->count && rc == 0; i++)
+    for (int i = 0; i < roles->disks->count && rc == DFS_OK; i++)
         rc = enable(unit_of(&roles->disks->at[i]).text);
-    return rc == 0 && roles->is_gateway ? enable("dfs-s3") : rc;
+    return rc == DFS_OK && roles->is_gateway ? enable("dfs-s3") : rc;
 }
 
 static void add_command(json_t *commands, const char *config_dir, const char *unit, const char *program,

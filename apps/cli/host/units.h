@@ -17,15 +17,15 @@ bool host_units_apply(const char *config_dir);
 
 /* Runs systemctl with a verb, which may be followed by options, and units. The list ends with NULL. Returns the exit
  * code, after printing a failure. */
-int host_systemctl(const char *const words[]);
+enum dfs_status host_systemctl(const char *const words[]);
 
 /* Stops the disk's data server. Returns the exit code. */
-int host_units_stop_disk(const struct host_disk *disk);
+enum dfs_status host_units_stop_disk(const struct host_disk *disk);
 /* How the user does that, as a clause. A new reference. */
 json_t *host_units_stop_advice(const char *config_dir, const struct host_disk *disk);
 
 /* Enables and starts the units. Returns the exit code. */
-int host_units_start(const struct host_roles *roles);
+enum dfs_status host_units_start(const struct host_roles *roles);
 
 /* The commands that start those of the servers that are not running. A new reference to an array of texts. */
 json_t *host_units_missing(const struct host_roles *roles);

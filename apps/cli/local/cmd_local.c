@@ -99,7 +99,7 @@ static void pause_ms(unsigned ms)
     (void)nanosleep(&time, NULL);
 }
 
-static int fail(enum dfs_status status, const struct dfs_why *why)
+static enum dfs_status fail(enum dfs_status status, const struct dfs_why *why)
 {
     return cli_fail("local", status, why->text);
 }
@@ -254,21 +254,21 @@ static void ask_states(struct cli_session *session, struct local_cluster *cluste
 
 /* Logs in with the account of the profile. If the profile has none (after a logout), uses the cluster's own account and
  * leaves the profile as it is. */
-static int login(struct cli_session *session, const struct local_cluster *cluster)
+static enum dfs_status login(struct cli_session *session, const struct local_cluster *cluster)
 {
     const bool by_profile = session->profile.password_file[0] != '\0';
     char *own = local_path(cluster, LOCAL_ADMIN, ".password");
     const char *file = by_profile ? session->profile.password_file : own;
     char password[DFS_PASSWORD_BYTES_MAX + 1] = "";
     struct dfs_why why;
-    int rc = 0;
+    enum dfs_status rc = DFS_OK;
 
     if (dfs_password_read(file, "", false, password, &why) != DFS_OK)
-        rc = session->quiet ? dfs_status_exit_code(DFS_BAD_CONFIG) : cli_fail("local up", DFS_NOT_FOUND, why.text);
+        rc = session->quiet ? DFS_BAD_CONFIG : cli_fail("local up", DFS_NOT_FOUND, why.text);
     dfs_free(own);
-    if (rc == 0 && by_profile) {
+    if (rc == DFS_OK && by_profile) {
         rc = cli_session_login(session, session->profile.user, password, "local up");
-    } else if (rc == 0) {
+    } else if (rc == DFS_OK) {
         const struct dfs_client_login as_admin = {.user = LOCAL_ADMIN, .password = password};
 
         rc = cli_session_do(session, "local up", DFS_CLIENT_LOGIN, &as_admin, NULL, NULL);
@@ -278,8 +278,8 @@ static int login(struct cli_session *session, const struct local_cluster *cluste
 }
 
 /* Prints why `dfs local up` fails: it was interrupted, or not all data servers became active in time. */
-static int fail_inactive(struct cli_session *session, const struct local_cluster *cluster, size_t active,
-                         bool logged_in)
+static enum dfs_status fail_inactive(struct cli_session *session, const struct local_cluster *cluster, size_t active,
+                                     bool logged_in)
 {
     char words[CLI_WORDS_BYTES];
 
@@ -287,20 +287,20 @@ static int fail_inactive(struct cli_session *session, const struct local_cluster
         return cli_fail("local up", DFS_ABORTED,
                         "interrupted; run dfs local down to stop the servers that were started");
     session->quiet = false;
-    if (!logged_in && login(session, cluster) != 0) /* the failed login says why their state is not known */
-        return dfs_status_exit_code(DFS_TIMEOUT);
+    if (!logged_in && login(session, cluster) != DFS_OK) /* the failed login says why their state is not known */
+        return DFS_TIMEOUT;
     (void)snprintf(words, sizeof words, "only %zu of %zu data servers are active after %d s; see the logs in %.300s",
                    active, local_count(cluster, DFS_ROLE_DATA), UP_MS / 1000, cluster->directory);
     return cli_fail("local up", DFS_TIMEOUT, words);
 }
 
 /* Without a stored owner, the directories belong to the user who mounts them. */
-static int make_buckets(const struct local_options *local, struct cli_session *session)
+static enum dfs_status make_buckets(const struct local_options *local, struct cli_session *session)
 {
-    int rc = 0;
+    enum dfs_status rc = DFS_OK;
 
     session->quiet = false;
-    for (size_t i = 0; i <= local->buckets_count && rc == 0; i++) {
+    for (size_t i = 0; i <= local->buckets_count && rc == DFS_OK; i++) {
         char *path = i > 0 ? dfs_path_join(LOCAL_S3_ROOT, local->buckets[i - 1]) : NULL;
         struct cli_job job = {.is_done = false};
 
@@ -328,23 +328,23 @@ static void warn_if_overridden(const struct local_options *local, json_t *row)
 }
 
 /* At a restart, the profile's account may be no administrator. Only the warnings are lost then. */
-static int check_recommended(struct local_options *local, struct cli_session *session)
+static enum dfs_status check_recommended(struct local_options *local, struct cli_session *session)
 {
     const bool is_marked = local_is_marked_recommended(&local->cluster);
     const bool is_restart = !local_is_new(&local->cluster);
     json_t *rows = NULL;
 
     if (!is_marked && !(is_restart && local->pairs_count > 0))
-        return 0;
+        return DFS_OK;
     session->quiet = !is_marked;
-    const int rc = cli_recommend_compare(session, "local up", &rows);
+    const enum dfs_status rc = cli_recommend_compare(session, "local up", &rows);
 
-    if (rc == 0 && is_marked)
+    if (rc == DFS_OK && is_marked)
         local->stored = cli_recommend_stored(rows);
-    for (size_t i = 0; rc == 0 && i < json_array_size(rows); i++)
+    for (size_t i = 0; rc == DFS_OK && i < json_array_size(rows); i++)
         warn_if_overridden(local, json_array_get(rows, i));
     json_decref(rows);
-    return is_marked ? rc : 0;
+    return is_marked ? rc : DFS_OK;
 }
 
 static void take_streamed(void *ctx, const struct dfs_client_result *result)
@@ -363,12 +363,12 @@ static void await_stream(const struct local_options *local, struct cli_session *
     bool is_streamed = false;
 
     while (is_expected && dfs_real_mono() < until && session->interrupts == 0 &&
-           cli_session_do(session, "local up", DFS_CLIENT_HEALTH, NULL, take_streamed, &is_streamed) == 0 &&
+           cli_session_do(session, "local up", DFS_CLIENT_HEALTH, NULL, take_streamed, &is_streamed) == DFS_OK &&
            !is_streamed)
         pause_ms(POLL_MS);
 }
 
-static int wait_active(struct local_options *local)
+static enum dfs_status wait_active(struct local_options *local)
 {
     struct local_cluster *cluster = &local->cluster;
     const dfs_time_ns until = dfs_time_add(dfs_real_mono(), UP_MS * DFS_MILLISECONDS);
@@ -378,33 +378,33 @@ static int wait_active(struct local_options *local)
     struct cli_session session;
     bool restarted[LOCAL_DAEMONS_MAX] = {false};
     bool logged_in = false;
-    int rc;
+    enum dfs_status rc;
 
     cli.profile = profile;
     rc = cli_session_open(&session, &cli, false, "local up");
     dfs_free(profile);
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     session.quiet = true;
     /* A server that refuses its configuration or its directory ends at once. */
     pause_ms(POLL_MS);
     if (!keep_running(local, restarted)) {
         cli_session_close(&session);
-        return dfs_status_exit_code(DFS_IO);
+        return DFS_IO;
     }
     struct dfs_waiting *waiting = dfs_waiting_start(
         "dfs: local: waiting for all data servers to be active; see the logs in %s", cluster->directory);
 
     for (;;) {
         if (!logged_in)
-            logged_in = login(&session, cluster) == 0;
+            logged_in = login(&session, cluster) == DFS_OK;
         states.active = 0;
         if (logged_in)
             ask_states(&session, cluster, &states);
         if (states.active == local_count(cluster, DFS_ROLE_DATA))
             break;
         if (!keep_running(local, restarted)) {
-            rc = dfs_status_exit_code(DFS_IO);
+            rc = DFS_IO;
             break;
         }
         if (dfs_real_mono() > until || session.interrupts > 0) {
@@ -414,18 +414,18 @@ static int wait_active(struct local_options *local)
         pause_ms(POLL_MS);
     }
     dfs_waiting_stop(waiting);
-    if (rc == 0)
+    if (rc == DFS_OK)
         rc = check_recommended(local, &session);
-    if (rc == 0 && local->wants_s3)
+    if (rc == DFS_OK && local->wants_s3)
         rc = make_buckets(local, &session);
-    if (rc == 0)
+    if (rc == DFS_OK)
         await_stream(local, &session, until);
     cli_session_close(&session);
     return rc;
 }
 
 /* Starts those that do not run: etcd, or the servers. */
-static int start_some(struct local_options *local, bool etcd)
+static enum dfs_status start_some(struct local_options *local, bool etcd)
 {
     struct local_cluster *cluster = &local->cluster;
     struct dfs_why why;
@@ -440,10 +440,10 @@ static int start_some(struct local_options *local, bool etcd)
         if (status != DFS_OK)
             return fail(status, &why);
     }
-    return 0;
+    return DFS_OK;
 }
 
-static int start_gateway(struct local_options *local)
+static enum dfs_status start_gateway(struct local_options *local)
 {
     struct local_cluster *cluster = &local->cluster;
     const dfs_time_ns until = dfs_time_add(dfs_real_mono(), UP_MS * DFS_MILLISECONDS);
@@ -465,7 +465,7 @@ static int start_gateway(struct local_options *local)
         if (status != DFS_OK)
             return fail(status, &why);
         if (!keep_running(local, restarted))
-            return dfs_status_exit_code(DFS_IO);
+            return DFS_IO;
         if (dfs_real_mono() > until) {
             dfs_why_set(&why, "the S3 gateway is not ready after %d s; see the logs in %.300s", UP_MS / 1000,
                         cluster->directory);
@@ -473,7 +473,7 @@ static int start_gateway(struct local_options *local)
         }
         pause_ms(POLL_MS);
     }
-    return 0;
+    return DFS_OK;
 }
 
 /* A path as a word of the shell, for lines that people copy. To be freed with dfs_free. */
@@ -583,27 +583,27 @@ static void print_up(struct local_options *local)
     dfs_free(profile);
 }
 
-static int start_all(struct local_options *local)
+static enum dfs_status start_all(struct local_options *local)
 {
     struct local_cluster *cluster = &local->cluster;
-    int rc = start_some(local, true);
+    enum dfs_status rc = start_some(local, true);
 
-    if (rc == 0)
+    if (rc == DFS_OK)
         rc = start_some(local, false);
-    if (rc == 0)
+    if (rc == DFS_OK)
         rc = wait_active(local);
-    if (rc == 0)
+    if (rc == DFS_OK)
         local_mark_complete(cluster);
-    if (rc == 0 && (local->wants_s3 || local_s3_find(cluster) != NULL))
+    if (rc == DFS_OK && (local->wants_s3 || local_s3_find(cluster) != NULL))
         rc = start_gateway(local);
     local_release_ports(cluster);
-    if (rc == 0)
+    if (rc == DFS_OK)
         print_up(local);
     return rc;
 }
 
 /* The signals are blocked from the start, so that none is lost, even in the first process of a container. */
-static int run_in_foreground(struct local_options *local)
+static enum dfs_status run_in_foreground(struct local_options *local)
 {
     struct local_cluster *cluster = &local->cluster;
     sigset_t awaited;
@@ -614,15 +614,15 @@ static int run_in_foreground(struct local_options *local)
     (void)sigaddset(&awaited, SIGINT);
     (void)sigaddset(&awaited, SIGCHLD);
     (void)sigprocmask(SIG_BLOCK, &awaited, NULL);
-    int rc = start_all(local);
+    enum dfs_status rc = start_all(local);
 
     (void)fflush(stdout);
-    while (rc == 0 && number == SIGCHLD) {
+    while (rc == DFS_OK && number == SIGCHLD) {
         const struct local_daemon *exited = first_exited(cluster);
 
         if (exited != NULL) {
             (void)fprintf(stderr, "dfs: local: %s has exited; stopping the cluster\n", exited->name);
-            rc = dfs_status_exit_code(DFS_IO);
+            rc = DFS_IO;
         } else {
             (void)sigwait(&awaited, &number);
         }
@@ -632,13 +632,13 @@ static int run_in_foreground(struct local_options *local)
 }
 
 /* Several metadata servers need etcd. Says so before anything is made. */
-static int check_etcd(const struct local_options *local)
+static enum dfs_status check_etcd(const struct local_options *local)
 {
     char *program = local->metadata > 1 ? local_etcd_program() : NULL;
     const bool is_missing = local->metadata > 1 && program == NULL;
 
     dfs_free(program);
-    return is_missing ? cli_fail("local up", DFS_BAD_CONFIG, LOCAL_ETCD_MISSING) : 0;
+    return is_missing ? cli_fail("local up", DFS_BAD_CONFIG, LOCAL_ETCD_MISSING) : DFS_OK;
 }
 
 /* Whether the cluster has another number of these servers than was asked for (0: no number was). Says so. */
@@ -655,28 +655,28 @@ static bool is_other(struct local_options *local, int64_t wanted, enum dfs_role 
     return true;
 }
 
-static int up(struct local_options *local)
+static enum dfs_status up(struct local_options *local)
 {
     struct local_cluster *cluster = &local->cluster;
     struct dfs_why why;
     enum dfs_status status = local_load(cluster, &why);
     const bool is_new = status == DFS_NOT_FOUND;
     char replication[32];
-    int rc;
+    enum dfs_status rc;
 
     if ((local->wants_s3 || (status == DFS_OK && local_s3_find(cluster) != NULL)) &&
         local_s3_key_from_environment(&local->key, &why) != DFS_OK)
         return cli_bad_usage(&local->cli, "%s", why.text);
     if (is_new) {
         rc = check_etcd(local);
-        if (rc != 0)
+        if (rc != DFS_OK)
             return rc;
         status = local_make(cluster, local->data != 0 ? (unsigned)local->data : DATA_DEFAULT,
                             local->metadata != 0 ? (unsigned)local->metadata : 1, &why);
     } else if (status == DFS_OK && is_other(local, local->data, DFS_ROLE_DATA, "data")) {
-        return dfs_status_exit_code(DFS_BAD_USAGE);
+        return DFS_BAD_USAGE;
     } else if (status == DFS_OK && is_other(local, local->metadata, DFS_ROLE_META, "metadata")) {
-        return dfs_status_exit_code(DFS_BAD_USAGE);
+        return DFS_BAD_USAGE;
     }
     if (status == DFS_OK && local->wants_recommended && local_is_new(cluster))
         status = local_mark_recommended(cluster, &why);
@@ -713,7 +713,7 @@ static int up(struct local_options *local)
 
 /* down --------------------------------------------------------------------------------------------------------------- */
 
-static int load(struct local_cluster *cluster)
+static enum dfs_status load(struct local_cluster *cluster)
 {
     struct dfs_why why;
     const enum dfs_status status = local_load(cluster, &why);
@@ -721,15 +721,15 @@ static int load(struct local_cluster *cluster)
     if (status == DFS_NOT_FOUND)
         (void)snprintf(why.text, sizeof why.text, "no cluster found in %.300s; create one with: dfs local up",
                        cluster->directory);
-    return status == DFS_OK ? 0 : fail(status, &why);
+    return status == DFS_OK ? DFS_OK : fail(status, &why);
 }
 
-static int down(struct local_options *local)
+static enum dfs_status down(struct local_options *local)
 {
     struct local_cluster *cluster = &local->cluster;
-    const int rc = load(cluster);
+    const enum dfs_status rc = load(cluster);
 
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     const bool was_running = local_is_running(cluster);
     const size_t killed = stop_all(cluster);
@@ -742,18 +742,18 @@ static int down(struct local_options *local)
                      was_running ? "" : "already ", cluster->directory, cli_shell_word(cluster->directory, word));
     if (was_running && !local->cli.json)
         local_advise_unmount();
-    return 0;
+    return DFS_OK;
 }
 
 /* status ------------------------------------------------------------------------------------------------------------- */
 
-static int status_of(struct local_options *local)
+static enum dfs_status status_of(struct local_options *local)
 {
     struct local_cluster *cluster = &local->cluster;
     json_t *list;
-    int rc = load(cluster);
+    enum dfs_status rc = load(cluster);
 
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     list = json_array();
     if (!local->cli.json)
@@ -772,7 +772,7 @@ static int status_of(struct local_options *local)
         if (pid != 0)
             (void)snprintf(process, sizeof process, "%d", (int)pid);
         else
-            rc = 1; /* the command worked, but not all daemons run */
+            rc = CLI_ANSWER_NO; /* the command worked, but not all daemons run */
         (void)json_array_append_new(list, json_pack("{s:s, s:s, s:s, s:i, s:b, s:s, s:s}", "name", daemon->name, "role",
                                                     local_role_name(daemon), "node", id, "pid", (int)pid, "running",
                                                     pid != 0, "address", address, "http", http));
@@ -788,7 +788,7 @@ static int status_of(struct local_options *local)
 /* The command -------------------------------------------------------------------------------------------------------- */
 
 /* Returns -1, or the exit code. */
-static int take_s3_option(struct local_options *local, int at)
+static enum dfs_status take_s3_option(struct local_options *local, int at)
 {
     const struct cli_options *cli = &local->cli;
     struct dfs_why why;
@@ -807,10 +807,10 @@ static int take_s3_option(struct local_options *local, int at)
             return cli_bad_usage(cli, "--bucket can be given at most %d times", PAIRS_MAX);
         local->buckets[local->buckets_count++] = cli->options.value;
     }
-    return -1;
+    return DFS_OK;
 }
 
-static int take_options(struct local_options *local, int argc, char **argv, const char **ret_directory)
+static enum dfs_status take_options(struct local_options *local, int argc, char **argv, const char **ret_directory)
 {
     struct cli_options *cli = &local->cli;
     struct dfs_why why;
@@ -827,9 +827,9 @@ static int take_options(struct local_options *local, int argc, char **argv, cons
         } else if (at == LOCAL_FOREGROUND) {
             local->cluster.is_foreground = true;
         } else if (at == LOCAL_WITH_S3 || at == LOCAL_LISTEN || at == LOCAL_BUCKET) {
-            const int rc = take_s3_option(local, at);
+            const enum dfs_status rc = take_s3_option(local, at);
 
-            if (rc >= 0)
+            if (rc != DFS_OK)
                 return rc;
         } else if (at == LOCAL_DATA) {
             if (dfs_count_parse(cli->options.value, &local->data, &why) != DFS_OK)
@@ -849,18 +849,18 @@ static int take_options(struct local_options *local, int argc, char **argv, cons
             local->pairs[local->pairs_count++] = cli->options.value;
         }
     }
-    return at == DFS_OPTIONS_BAD ? dfs_status_exit_code(DFS_BAD_USAGE) : -1;
+    return at == DFS_OPTIONS_BAD ? DFS_BAD_USAGE : DFS_OK;
 }
 
-int cli_local(int argc, char **argv)
+enum dfs_status cli_local(int argc, char **argv)
 {
     struct local_options *local = dfs_alloc_zero(sizeof *local);
     const char *directory = NULL;
-    int rc = take_options(local, argc, argv, &directory);
+    enum dfs_status rc = take_options(local, argc, argv, &directory);
 
-    if (rc < 0)
+    if (rc == DFS_OK)
         rc = cli_check_arguments(&local->cli, 1, 1, "subcommand");
-    if (rc < 0) {
+    if (rc == DFS_OK) {
         local->cluster.claim = -1;
         local->cluster.directory = directory != NULL ? dfs_path_absolute(directory) : dfs_local_default_directory();
         if (directory == NULL)

@@ -46,8 +46,8 @@ static enum dfs_status make_all(struct cluster_files *files, const char *first, 
     return cluster_files_write(files, DFS_ROLE_AUTH, ret_why);
 }
 
-int cluster_auth(const struct cli_options *cli, const char *config_dir, const char *typed, const char *first,
-                 const char *out)
+enum dfs_status cluster_auth(const struct cli_options *cli, const char *config_dir, const char *typed,
+                             const char *first, const char *out)
 {
     struct cluster_files files = {.config_dir = config_dir, .out = out, .name = "auth"};
     char address[DFS_ADDRESS_TEXT_BYTES];
@@ -62,7 +62,7 @@ int cluster_auth(const struct cli_options *cli, const char *config_dir, const ch
         return cli_fail("cluster auth", status, why.text);
     if (cli->json) {
         cli_print_json(json_pack("{s:s, s:s, s:s}", "directory", out, "address", address, "follow", first));
-        return 0;
+        return DFS_OK;
     }
     (void)printf("%s contains the files for the auth server %s, a secondary of %s.\n"
                  "The files include private keys. Copy the files to the new host, then delete them from this host.\n\n"
@@ -72,5 +72,5 @@ int cluster_auth(const struct cli_options *cli, const char *config_dir, const ch
                  "  optional:                 if the new server should not issue certificates, delete its ca.key and "
                  "\"ca_key\" setting\n",
                  out, address, first, address);
-    return 0;
+    return DFS_OK;
 }

@@ -81,7 +81,8 @@ static enum dfs_status make_all(struct order *order, struct dfs_why *ret_why)
     return cluster_files_write(&order->files, DFS_ROLE_META, ret_why);
 }
 
-int cluster_metadata(const struct cli_options *cli, const char *config_dir, const char *address, const char *out)
+enum dfs_status cluster_metadata(const struct cli_options *cli, const char *config_dir, const char *address,
+                                 const char *out)
 {
     struct order order = {.files = {.config_dir = config_dir, .out = out, .name = "meta"}};
     struct dfs_why why = {.text = ""};
@@ -95,7 +96,7 @@ int cluster_metadata(const struct cli_options *cli, const char *config_dir, cons
         return cli_fail("cluster metadata", status, why.text);
     if (cli->json) {
         cli_print_json(json_pack("{s:s, s:s}", "directory", out, "address", order.address));
-        return 0;
+        return DFS_OK;
     }
     (void)printf("%s contains the files for the metadata server %s.\n"
                  "The files include secret keys. Copy the files to the new host, then delete them from this "
@@ -105,5 +106,5 @@ int cluster_metadata(const struct cli_options *cli, const char *config_dir, cons
                  "  on data hosts and clients:   add %s to the \"metadata\" setting in each configuration file and "
                  "profile\n",
                  out, order.address, order.address);
-    return 0;
+    return DFS_OK;
 }

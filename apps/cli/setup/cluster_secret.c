@@ -198,7 +198,7 @@ static void print_lost(const char *file, uint32_t number)
         file, number, number);
 }
 
-int cluster_secret(const struct cli_options *cli, const char *config_dir, const char *lost)
+enum dfs_status cluster_secret(const struct cli_options *cli, const char *config_dir, const char *lost)
 {
     struct dfs_why why = {.text = ""};
     uint32_t number = 0;
@@ -222,5 +222,5 @@ int cluster_secret(const struct cli_options *cli, const char *config_dir, const 
             "New files will use the new secret. Existing files still need the old secrets, so keep all lines.\n",
             config->data_secrets, number, next_step(config_dir));
     dfs_free(config);
-    return status == DFS_OK ? 0 : cli_fail("cluster secret", status, why.text);
+    return status == DFS_OK ? DFS_OK : cli_fail("cluster secret", status, why.text);
 }

@@ -69,7 +69,7 @@ static void print_end(const struct order *order, const char *file, const char *c
 
 /* dfs ca show ------------------------------------------------------------------------------------------------------ */
 
-static int show(const struct order *order)
+static enum dfs_status show(const struct order *order)
 {
     char fingerprint[FINGERPRINT_TEXT_BYTES];
     const char *file =
@@ -88,7 +88,7 @@ static int show(const struct order *order)
         (void)printf("fingerprint %s\n", fingerprint);
     print_end(order, file, text);
     dfs_free(text);
-    return 0;
+    return DFS_OK;
 }
 
 /* dfs ca issue ----------------------------------------------------------------------------------------------------- */
@@ -150,7 +150,7 @@ static enum dfs_status sign(const struct order *order, const struct dfs_daemon_c
     return status;
 }
 
-static int issue(const struct order *order)
+static enum dfs_status issue(const struct order *order)
 {
     const char *config_file =
         order->given[CA_CONFIG] != NULL ? order->given[CA_CONFIG] : SERVICE_CONFIG_DIR "/auth.json";
@@ -187,7 +187,7 @@ static int issue(const struct order *order)
         print_end(order, order->given[CA_OUT], text);
     wipe_free(text);
     dfs_free(auth);
-    return status == DFS_OK ? 0 : cli_fail("ca issue", status, why.text);
+    return status == DFS_OK ? DFS_OK : cli_fail("ca issue", status, why.text);
 }
 
 /* dfs ca renew ----------------------------------------------------------------------------------------------------- */
@@ -293,7 +293,7 @@ static enum dfs_status replace(const struct dfs_daemon_config *config, const cha
     return status;
 }
 
-static int renew_one(const struct order *order, const char *file)
+static enum dfs_status renew_one(const struct order *order, const char *file)
 {
     struct dfs_daemon_config *config = dfs_alloc_zero(sizeof *config);
     struct dfs_cert own = {NULL, NULL};
@@ -324,13 +324,13 @@ static int renew_one(const struct order *order, const char *file)
     dfs_free(public_key);
     dfs_cert_close(&own);
     dfs_free(config);
-    return status == DFS_OK ? 0 : cli_fail("ca renew", status, why.text);
+    return status == DFS_OK ? DFS_OK : cli_fail("ca renew", status, why.text);
 }
 
-static int renew(const struct order *order)
+static enum dfs_status renew(const struct order *order)
 {
     const int count = order->cli->options.arguments_count;
-    int rc = 0;
+    enum dfs_status rc = DFS_OK;
 
     if (count < 2)
         return cli_bad_usage(
@@ -338,9 +338,9 @@ static int renew(const struct order *order)
             "renew: missing argument; specify one or more daemon configuration files, such as " SERVICE_CONFIG_DIR
             "/meta.json");
     for (int i = 1; i < count; i++) {
-        const int one = renew_one(order, order->cli->options.arguments[i]);
+        const enum dfs_status one = renew_one(order, order->cli->options.arguments[i]);
 
-        rc = one > rc ? one : rc;
+        rc = cli_worse(rc, one);
     }
     return rc;
 }
@@ -348,27 +348,27 @@ static int renew(const struct order *order)
 /* dfs ca list ------------------------------------------------------------------------------------------------------ */
 
 /* Data servers with the end of their certificates, as metadata sees them on its connections. */
-static int list(const struct order *order)
+static enum dfs_status list(const struct order *order)
 {
     struct cli_session session;
     json_t *servers = NULL;
     json_t *server;
     size_t i;
-    int rc;
+    enum dfs_status rc;
 
     if (order->given[CA_CONFIG] != NULL) {
         char *directory = dfs_path_beside(order->given[CA_CONFIG], ".");
 
         rc = cli_host_servers_read(directory, "CERTIFICATES", &session, &servers);
         dfs_free(directory);
-    } else if ((rc = cli_session_open(&session, order->cli, true, "CERTIFICATES")) == 0) {
+    } else if ((rc = cli_session_open(&session, order->cli, true, "CERTIFICATES")) == DFS_OK) {
         rc = cli_servers_read(&session, "CERTIFICATES", &servers);
     } else {
         return rc;
     }
-    if (rc == 0 && order->cli->json) {
+    if (rc == DFS_OK && order->cli->json) {
         cli_print_json(json_incref(servers));
-    } else if (rc == 0) {
+    } else if (rc == DFS_OK) {
         json_t *labels = cli_server_labels(servers);
 
         json_array_foreach(servers, i, server)
@@ -386,7 +386,7 @@ static int list(const struct order *order)
     return rc;
 }
 
-int cli_ca(int argc, char **argv)
+enum dfs_status cli_ca(int argc, char **argv)
 {
     struct cli_options cli;
     struct order order = {.cli = &cli};
@@ -396,7 +396,7 @@ int cli_ca(int argc, char **argv)
     while ((at = cli_options_next(&cli, argc, argv)) >= 0)
         order.given[at] = cli.options.value;
     if (at == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
+        return DFS_BAD_USAGE;
     if (cli_is(&cli, "show"))
         return show(&order);
     if (cli_is(&cli, "issue"))

@@ -214,14 +214,14 @@ static enum dfs_status make_files(struct plan *plan, struct made *made, struct d
 }
 
 /* Makes the accounts, the join token and metadata's first journal. The daemons' programs say what is wrong. */
-static int make_stores(const struct plan *plan, struct made *made)
+static enum dfs_status make_stores(const struct plan *plan, struct made *made)
 {
     char *auth = dfs_path_join(plan->config_dir, "auth.json");
     char *meta = dfs_path_join(plan->config_dir, "meta.json");
     const char *const admin[] = {"user", "add", MAKING_ADMIN, "--scope", MAKING_ADMIN_SCOPE, "--config", auth, NULL};
     const char *store[] = {"--config", meta, "--make-store", "--log-level", "error", NULL, NULL, NULL, NULL};
     const char **option = &store[5];
-    int rc;
+    enum dfs_status rc;
 
     if (plan->given[CLUSTER_RECOMMENDED] != NULL)
         *option++ = "--recommended";
@@ -231,10 +231,10 @@ static int make_stores(const struct plan *plan, struct made *made)
     }
     making_password(made->password);
     rc = making_run("dfs-auth", admin, made->password);
-    if (rc == 0 && !sets_up_host(plan))
+    if (rc == DFS_OK && !sets_up_host(plan))
         rc = join_token_make(auth, option_or(plan->given[CLUSTER_EXPIRES], TOKEN_LIFE), made->fingerprint, NULL, false,
                              made->token);
-    if (rc == 0)
+    if (rc == DFS_OK)
         rc = making_run("dfs-meta", store, NULL);
     dfs_free(auth);
     dfs_free(meta);
@@ -280,12 +280,12 @@ static void say(const struct plan *plan, const struct made *made, json_t *stored
 
 /* dfs cluster init ------------------------------------------------------------------------------------------------- */
 
-static int fail(enum dfs_status status, const struct dfs_why *why)
+static enum dfs_status fail(enum dfs_status status, const struct dfs_why *why)
 {
     return cli_fail("cluster init", status, why->text);
 }
 
-static int check_plan(struct plan *plan)
+static enum dfs_status check_plan(struct plan *plan)
 {
     char own[256] = "";
     struct dfs_why why;
@@ -297,7 +297,7 @@ static int check_plan(struct plan *plan)
     if (cluster_address(option_or(plan->given[CLUSTER_ADDRESS], own), 0, plan->address, &why) != DFS_OK)
         return cli_bad_usage(plan->cli, "--address: %s", why.text);
     plan->port = (unsigned)strtoul(strrchr(plan->address, ':') + 1, NULL, 10);
-    return -1;
+    return DFS_OK;
 }
 
 /* This file is there from the first change that `init` makes until the cluster is complete. It names the data directory, whose
@@ -376,15 +376,15 @@ static void end(const struct plan *plan)
     dfs_free(begun);
 }
 
-static int init(struct plan *plan)
+static enum dfs_status init(struct plan *plan)
 {
     const char *const directories[] = {plan->config_dir, plan->data_dir, NULL};
     struct made made = {.token = ""};
     struct dfs_why why = {.text = ""};
     enum dfs_status status;
-    int rc = check_plan(plan);
+    enum dfs_status rc = check_plan(plan);
 
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     if (is_complete(plan))
         return cli_bad_usage(plan->cli, "%s already contains a cluster; to create a join token, run: dfs cluster token",
@@ -411,7 +411,7 @@ static int init(struct plan *plan)
     if (status != DFS_OK)
         return fail(status, &why);
     rc = make_stores(plan, &made);
-    if (rc == 0) {
+    if (rc == DFS_OK) {
         json_t *stored = plan->given[CLUSTER_RECOMMENDED] != NULL ? cli_recommend_initial() : NULL;
 
         end(plan);
@@ -422,7 +422,7 @@ static int init(struct plan *plan)
     return rc;
 }
 
-static int create_for_host(void *ctx, const char *address)
+static enum dfs_status create_for_host(void *ctx, const char *address)
 {
     struct plan *plan = ctx;
     const struct cli_options *own = plan->cli;
@@ -431,14 +431,14 @@ static int create_for_host(void *ctx, const char *address)
     cli.json = true;
     plan->cli = &cli;
     plan->given[CLUSTER_ADDRESS] = address;
-    const int rc = init(plan);
+    const enum dfs_status rc = init(plan);
 
     plan->cli = own;
     return rc;
 }
 
 /* Returns -1, or the exit code if a repeated command asks for more than the one that created the cluster. */
-static int check_repetition(const struct plan *plan)
+static enum dfs_status check_repetition(const struct plan *plan)
 {
     json_t *first = control_read_json(plan->config_dir, CREATED_WITH);
     const bool adds_recommended =
@@ -453,10 +453,10 @@ static int check_repetition(const struct plan *plan)
     if (adds_recipient)
         return cli_bad_usage(plan->cli, "the cluster was created without this --backup-recipient; omit that option, "
                                         "and run: dfs config set backup_recipient KEY");
-    return -1;
+    return DFS_OK;
 }
 
-static int init_host(struct plan *plan)
+static enum dfs_status init_host(struct plan *plan)
 {
     const char *recipient = plan->given[CLUSTER_BACKUP_RECIPIENT];
     struct dfs_why why;
@@ -467,9 +467,9 @@ static int init_host(struct plan *plan)
         return cli_bad_usage(plan->cli, "--zone and --host require --disk");
     if (!sets_up_host(plan))
         return init(plan);
-    const int rc = is_complete(plan) ? check_repetition(plan) : -1;
+    const enum dfs_status rc = is_complete(plan) ? check_repetition(plan) : DFS_OK;
 
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     plan->disks.zone = plan->given[CLUSTER_ZONE];
     plan->disks.machine = plan->given[CLUSTER_HOST];
@@ -504,10 +504,10 @@ static bool warn_of_last_replicas(struct cli_session *session, const char *id, c
 {
     struct dfs_w_member member;
     struct dfs_m_without_page sum = {0};
-    int rc = dfs_id_parse(id, &member.node) ? 0 : 1;
+    enum dfs_status rc = dfs_id_parse(id, &member.node) ? DFS_OK : DFS_NOT_FOUND;
 
     session->quiet = true;
-    for (bool has_more = rc == 0; has_more; has_more = rc == 0 && sum.next != 0 && session->interrupts == 0) {
+    for (bool has_more = rc == DFS_OK; has_more; has_more = rc == DFS_OK && sum.next != 0 && session->interrupts == 0) {
         const struct dfs_m_without ask = {.nodes = &member, .nodes_count = 1, .next = sum.next};
 
         sum.next = 0;
@@ -518,30 +518,31 @@ static bool warn_of_last_replicas(struct cli_session *session, const char *id, c
                       "dfs: warning: %s may hold the last replicas of %llu blocks, which a new disk would lack; if its "
                       "disk still works, drain the server first\n",
                       name, (unsigned long long)sum.nowhere_else);
-    else if (rc != 0)
+    else if (rc != DFS_OK)
         (void)fprintf(stderr, "dfs: warning: cannot check whether %s holds the last replica of a block\n", name);
     return sum.nowhere_else > 0;
 }
 
 /* Finds the data server of --replace. Returns the exit code. */
-static int find_replaced(const struct plan *plan, char ret_id[DFS_ID_TEXT_BYTES], bool *ret_has_last_replicas)
+static enum dfs_status find_replaced(const struct plan *plan, char ret_id[DFS_ID_TEXT_BYTES],
+                                     bool *ret_has_last_replicas)
 {
     struct cli_session session;
     json_t *servers = NULL;
     json_t *server = NULL;
-    int rc = cli_host_servers_read(plan->config_dir, "cluster token", &session, &servers);
+    enum dfs_status rc = cli_host_servers_read(plan->config_dir, "cluster token", &session, &servers);
 
-    if (rc == 0)
+    if (rc == DFS_OK)
         rc = cli_server_find(&session, servers, "cluster token", plan->given[CLUSTER_REPLACE], &server);
-    if (rc == 0)
+    if (rc == DFS_OK)
         (void)snprintf(ret_id, DFS_ID_TEXT_BYTES, "%s", cli_text_of(server, "node"));
-    *ret_has_last_replicas = rc == 0 && warn_of_last_replicas(&session, ret_id, plan->given[CLUSTER_REPLACE]);
+    *ret_has_last_replicas = rc == DFS_OK && warn_of_last_replicas(&session, ret_id, plan->given[CLUSTER_REPLACE]);
     json_decref(servers);
     cli_session_close(&session);
     return rc;
 }
 
-static int token(struct plan *plan)
+static enum dfs_status token(struct plan *plan)
 {
     char *ca = dfs_path_join(plan->config_dir, "ca.pem");
     char *auth = dfs_path_join(plan->config_dir, "auth.json");
@@ -552,15 +553,15 @@ static int token(struct plan *plan)
     const bool replaces = plan->given[CLUSTER_REPLACE] != NULL;
     bool has_last_replicas = false;
     char id[DFS_ID_TEXT_BYTES];
-    int rc = status == DFS_OK ? 0 : cli_fail("cluster token", status, why.text);
+    enum dfs_status rc = status == DFS_OK ? DFS_OK : cli_fail("cluster token", status, why.text);
 
-    if (rc == 0 && replaces)
+    if (rc == DFS_OK && replaces)
         rc = find_replaced(plan, id, &has_last_replicas);
-    if (rc == 0)
+    if (rc == DFS_OK)
         rc = join_token_make(auth, life, made.fingerprint, replaces ? id : NULL, has_last_replicas, made.token);
-    if (rc == 0 && plan->cli->json)
+    if (rc == DFS_OK && plan->cli->json)
         cli_print_json(json_pack("{s:s, s:s}", "token", made.token, "fingerprint", made.fingerprint));
-    else if (rc == 0)
+    else if (rc == DFS_OK)
         (void)printf("%s\n", made.token);
     dfs_wipe(&made, sizeof made);
     dfs_free(ca);
@@ -572,10 +573,10 @@ static int token(struct plan *plan)
 
 static const struct archive_verb {
     const char *name;
-    int (*run)(const struct cli_options *cli, const struct backup_options *options);
+    enum dfs_status (*run)(const struct cli_options *cli, const struct backup_options *options);
 } archive_verbs[] = {{"backup", cluster_backup}, {"verify", cluster_verify}, {"restore", cluster_restore}};
 
-static int check_one_key(const struct plan *plan)
+static enum dfs_status check_one_key(const struct plan *plan)
 {
     static const int keys[] = {CLUSTER_PASSPHRASE_FILE, CLUSTER_RECIPIENT, CLUSTER_IDENTITY, CLUSTER_SECRETS};
     const char *key = NULL;
@@ -587,7 +588,7 @@ static int check_one_key(const struct plan *plan)
             return cli_bad_usage(plan->cli, "--%s cannot be combined with --%s", key, cluster_list[keys[i]].name);
         key = cluster_list[keys[i]].name;
     }
-    return -1;
+    return DFS_OK;
 }
 
 /* A control host's own cluster comes before that of the profile. Close the cluster in any case. */
@@ -602,15 +603,15 @@ static bool load_local(const struct plan *plan, struct local_cluster *ret_local)
     return is_found;
 }
 
-static int run_archive_verb(struct plan *plan, const struct archive_verb *verb)
+static enum dfs_status run_archive_verb(struct plan *plan, const struct archive_verb *verb)
 {
-    int rc = check_one_key(plan);
+    enum dfs_status rc = check_one_key(plan);
 
-    if (rc < 0)
+    if (rc == DFS_OK)
         rc = cli_check_arguments(plan->cli, 2, 2, "argument FILE");
-    if (rc < 0 && cli_is(plan->cli, "restore"))
+    if (rc == DFS_OK && cli_is(plan->cli, "restore"))
         rc = check_plan(plan);
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     char *data_dir = dfs_path_absolute(option_or(plan->given[CLUSTER_DATA_DIR], SERVICE_DATA_DIR));
     struct local_cluster local;
@@ -634,30 +635,30 @@ static int run_archive_verb(struct plan *plan, const struct archive_verb *verb)
     return rc;
 }
 
-static int scenario(const struct plan *plan)
+static enum dfs_status scenario(const struct plan *plan)
 {
     if (plan->cli->options.arguments_count > 1)
         return cli_bad_usage(plan->cli, "scenario prints to standard output; run: dfs cluster scenario > FILE");
     return cli_cluster_scenario(plan->cli);
 }
 
-static int run(struct plan *plan, struct cli_options *cli, int argc, char **argv)
+static enum dfs_status run(struct plan *plan, struct cli_options *cli, int argc, char **argv)
 {
     const char *verb;
     int at;
-    int rc;
+    enum dfs_status rc;
 
     cli_options_init(cli, "cluster", cluster_list, sizeof cluster_list / sizeof cluster_list[0]);
     while ((at = cli_options_next(cli, argc, argv)) >= 0) {
         plan->given[at] = option_or(cli->options.value, "");
         if ((at == CLUSTER_DISK || at == CLUSTER_FAST_DISK) &&
-            (rc = host_disks_add(&plan->disks, cli, cli->options.value, at == CLUSTER_FAST_DISK)) >= 0)
+            (rc = host_disks_add(&plan->disks, cli, cli->options.value, at == CLUSTER_FAST_DISK)) != DFS_OK)
             return rc;
     }
     if (at == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
+        return DFS_BAD_USAGE;
     rc = cli_check_arguments(cli, 1, 2, "subcommand");
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     plan->cli = cli;
     plan->config_dir = option_or(plan->given[CLUSTER_CONFIG_DIR], SERVICE_CONFIG_DIR);
@@ -674,9 +675,9 @@ static int run(struct plan *plan, struct cli_options *cli, int argc, char **argv
             return cli_bad_usage(cli, "%s: this cluster has control hosts; add one with: dfs control token NAME", verb);
         if (verb[0] == 'a') {
             rc = check_plan(plan);
-            return rc >= 0 ? rc
-                           : cluster_auth(cli, plan->config_dir, cli->options.arguments[1], plan->address,
-                                          plan->given[CLUSTER_OUT]);
+            return rc != DFS_OK ? rc
+                                : cluster_auth(cli, plan->config_dir, cli->options.arguments[1], plan->address,
+                                               plan->given[CLUSTER_OUT]);
         }
         return cluster_metadata(cli, plan->config_dir, cli->options.arguments[1], plan->given[CLUSTER_OUT]);
     }
@@ -693,11 +694,11 @@ static int run(struct plan *plan, struct cli_options *cli, int argc, char **argv
     return cluster_secret(cli, plan->config_dir, plan->given[CLUSTER_LOST]);
 }
 
-int cli_cluster(int argc, char **argv)
+enum dfs_status cli_cluster(int argc, char **argv)
 {
     struct plan plan = {.port = 0};
     struct cli_options cli;
-    const int rc = run(&plan, &cli, argc, argv);
+    const enum dfs_status rc = run(&plan, &cli, argc, argv);
 
     host_disks_close(&plan.disks);
     return rc;

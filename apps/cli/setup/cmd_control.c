@@ -129,7 +129,7 @@ static enum dfs_status ask_agent(struct command *command, json_t *take_request, 
 }
 
 /* Returns -1, or the exit code. */
-static int check_names(const struct command *command)
+static enum dfs_status check_names(const struct command *command)
 {
     for (int i = 0; i < command->count; i++) {
         const char *name = command->arguments[i];
@@ -142,7 +142,7 @@ static int check_names(const struct command *command)
             if (strcmp(name, command->arguments[j]) == 0)
                 return cli_bad_usage(&command->cli, "%s is listed twice", name);
     }
-    return -1;
+    return DFS_OK;
 }
 
 /* dfs control token ------------------------------------------------------------------------------------------------ */
@@ -177,15 +177,15 @@ static enum dfs_status request_tokens(struct command *command, int64_t life_s, j
     return status;
 }
 
-static int run_token(struct command *command)
+static enum dfs_status run_token(struct command *command)
 {
     const char *life = option_or(command, OPTION_EXPIRES, TOKEN_LIFE);
     char fingerprint[FINGERPRINT_TEXT_BYTES];
     json_t *tokens = NULL;
     int64_t life_ns;
-    const int rc = check_names(command);
+    const enum dfs_status rc = check_names(command);
 
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     if (dfs_duration_parse(life, &life_ns, &command->why) != DFS_OK)
         return cli_bad_usage(&command->cli, "--expires: %s", command->why.text);
@@ -214,12 +214,12 @@ static int run_token(struct command *command)
         (void)printf("\nKeep tokens secret. Each works once, within %s. On the new host, run: dfs control join %s%s\n",
                      life, command->local.name, command->given[OPTION_WITNESS] != NULL ? " --witness" : "");
     json_decref(tokens);
-    return 0;
+    return DFS_OK;
 }
 
 /* dfs control join ------------------------------------------------------------------------------------------------- */
 
-static int run_join(struct command *command)
+static enum dfs_status run_join(struct command *command)
 {
     const char *file = command->given[OPTION_TOKEN_FILE];
     char line[DFS_PASSWORD_BYTES_MAX + 1] = "";
@@ -239,7 +239,7 @@ static int run_join(struct command *command)
         /* A line from dfs control token begins with the host's name. */
         options.token = strrchr(line, ' ') != NULL ? strrchr(line, ' ') + 1 : line;
     }
-    const int rc = control_join(&command->cli, &options);
+    const enum dfs_status rc = control_join(&command->cli, &options);
 
     dfs_wipe(line, sizeof line);
     return rc;
@@ -263,13 +263,13 @@ static void take_hosts(void *ctx, const struct dfs_client_result *result)
         control_hosts_from_wire(result->message, ctx);
 }
 
-static int list_as_client(const struct command *command, struct control_hosts *ret_hosts)
+static enum dfs_status list_as_client(const struct command *command, struct control_hosts *ret_hosts)
 {
     static const struct dfs_m_hosts message;
     struct cli_session session;
-    int rc = cli_session_open(&session, &command->cli, true, "control list");
+    enum dfs_status rc = cli_session_open(&session, &command->cli, true, "control list");
 
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     rc = cli_session_do(&session, "control list", DFS_CLIENT_HOSTS, &message, take_hosts, ret_hosts);
     cli_session_close(&session);
@@ -378,11 +378,11 @@ static void print_list(const struct command *command, const struct control_hosts
     json_decref(rows);
 }
 
-static int run_list(struct command *command)
+static enum dfs_status run_list(struct command *command)
 {
     struct control_hosts hosts = {0};
     json_t *reply = NULL;
-    int rc = 0;
+    enum dfs_status rc = DFS_OK;
 
     if (command->cli.profile != NULL || !control_has(command->directory, "meta.json")) {
         rc = list_as_client(command, &hosts);
@@ -393,11 +393,11 @@ static int run_list(struct command *command)
 
         if (status == DFS_OK)
             status = list_from_agent(command, &hosts, &reply);
-        rc = status == DFS_OK ? 0 : cli_fail("control list", status, command->why.text);
+        rc = status == DFS_OK ? DFS_OK : cli_fail("control list", status, command->why.text);
     }
     if (json_object_get(reply, "stale") != NULL)
         (void)fprintf(stderr, "dfs: warning: this list may be outdated: %s\n", control_text(reply, "stale"));
-    if (rc == 0)
+    if (rc == DFS_OK)
         print_list(command, &hosts, json_object_get(reply, "troubles"));
     json_decref(reply);
     return rc;
@@ -477,14 +477,14 @@ static void print_removal(const struct command *command, const struct control_ho
     json_decref(known);
 }
 
-static int run_remove(struct command *command)
+static enum dfs_status run_remove(struct command *command)
 {
     const char *name = command->arguments[0];
     struct control_hosts hosts = {0};
     json_t *reply = NULL;
-    const int rc = check_names(command);
+    const enum dfs_status rc = check_names(command);
 
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     enum dfs_status status = open_local(command);
 
@@ -504,10 +504,10 @@ static int run_remove(struct command *command)
     else if (status == DFS_OK && (status = await_removal(command, &hosts)) == DFS_OK)
         print_removal(command, &hosts, json_is_true(json_object_get(reply, "witness")));
     json_decref(reply);
-    return status == DFS_OK ? 0 : cli_fail("control remove", status, command->why.text);
+    return status == DFS_OK ? DFS_OK : cli_fail("control remove", status, command->why.text);
 }
 
-static int run_recover(struct command *command)
+static enum dfs_status run_recover(struct command *command)
 {
     const struct control_recover_options options = {.is_confirmed = command->given[OPTION_YES] != NULL,
                                                     .accepts_loss = command->given[OPTION_FORCE] != NULL,
@@ -527,10 +527,10 @@ static int run_recover(struct command *command)
                             : cli_fail("control recover", status, command->why.text);
 }
 
-static int run(struct command *command, int argc, char **argv)
+static enum dfs_status run(struct command *command, int argc, char **argv)
 {
     static const struct {
-        int (*run)(struct command *);
+        enum dfs_status (*run)(struct command *);
         int least;
         int most;
         const char *argument;
@@ -551,23 +551,24 @@ static int run(struct command *command, int argc, char **argv)
             return cli_bad_usage(cli, "--lost: the name is not valid UTF-8");
     }
     if (at == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
+        return DFS_BAD_USAGE;
     const int verb = dfs_words_find("token|join|list|remove|recover", cli->subcommand);
 
     DFS_ASSERT(verb >= 0);
-    const int rc = cli_check_arguments(cli, 1 + verbs[verb].least, 1 + verbs[verb].most, verbs[verb].argument);
+    const enum dfs_status rc =
+        cli_check_arguments(cli, 1 + verbs[verb].least, 1 + verbs[verb].most, verbs[verb].argument);
 
     command->directory = option_or(command, OPTION_CONFIG_DIR, SERVICE_CONFIG_DIR);
     command->arguments = cli->options.arguments + 1;
     command->count = cli->options.arguments_count - 1;
     (void)signal(SIGPIPE, SIG_IGN);
-    return rc >= 0 ? rc : verbs[verb].run(command);
+    return rc != DFS_OK ? rc : verbs[verb].run(command);
 }
 
-int cli_control(int argc, char **argv)
+enum dfs_status cli_control(int argc, char **argv)
 {
     struct command command = {.lost = json_array()};
-    const int rc = run(&command, argc, argv);
+    const enum dfs_status rc = run(&command, argc, argv);
 
     json_decref(command.lost);
     return rc;

@@ -274,7 +274,7 @@ static void say(const struct join *join, const char *what)
 }
 
 /* The disk has its store. Returns the exit code. */
-static int finish_config(const struct join *join)
+static enum dfs_status finish_config(const struct join *join)
 {
     char *file = file_of(join, NODE_JOIN_UNFINISHED);
     json_t *config = dfs_json_file_load(file, NULL);
@@ -290,7 +290,7 @@ static int finish_config(const struct join *join)
     }
     json_decref(config);
     dfs_free(file);
-    return status == DFS_OK ? 0 : cli_fail("JOIN", status, why.text);
+    return status == DFS_OK ? DFS_OK : cli_fail("JOIN", status, why.text);
 }
 
 /* dfs-data would wait for such a disk indefinitely. */
@@ -309,17 +309,17 @@ static enum dfs_status check_writable(const char *disk, struct dfs_why *ret_why)
 }
 
 /* Makes the store on the disk, which tells an empty disk from one that is not mounted. */
-static int make_store(const struct join *join, bool is_new)
+static enum dfs_status make_store(const struct join *join, bool is_new)
 {
     char *config = file_of(join, is_new ? NODE_JOIN_UNFINISHED : ".json");
     const char *const arguments[] = {"--config", config, "--make-store", "--log-level", "error", NULL};
-    const int rc = making_run("dfs-data", arguments, NULL);
+    const enum dfs_status rc = making_run("dfs-data", arguments, NULL);
 
     /* Without a store there is no server yet: the same command may be typed again. */
-    if (rc != 0 && is_new)
+    if (rc != DFS_OK && is_new)
         (void)unlink(config);
     dfs_free(config);
-    return rc == 0 && is_new ? finish_config(join) : rc;
+    return rc == DFS_OK && is_new ? finish_config(join) : rc;
 }
 
 /* Whether the configuration in `file` is that of the server which is replaced. It may have lost its certificate. */
@@ -338,7 +338,7 @@ static bool configures_replaced(const struct join *join, const char *file)
 }
 
 /* Checks that nothing of another server would be overwritten. Returns -1 to go on, otherwise the exit code. */
-static int check_owners(const struct join *join, const char *config, bool has_store)
+static enum dfs_status check_owners(const struct join *join, const char *config, bool has_store)
 {
     const bool replaces = join->given[JOIN_REPLACE] != NULL;
     const bool is_configured = dfs_file_exists(config);
@@ -346,10 +346,6 @@ static int check_owners(const struct join *join, const char *config, bool has_st
     struct dfs_id owner;
     const bool has_owner = dfs_data_dir_owner(join->disk, &owner);
 
-    if (!replaces && is_configured && has_store) {
-        say(join, "is already a data server");
-        return 0;
-    }
     if (is_configured && !(replaces && configures_replaced(join, config)))
         return cli_bad_usage(join->cli,
                              "%s belongs to another data server; use another --name. To give that server a new disk, "
@@ -364,7 +360,7 @@ static int check_owners(const struct join *join, const char *config, bool has_st
                              join->disk, replaces ? " other than the token's" : "", id);
     if (dfs_directory_is_locked(join->disk))
         return cli_bad_usage(join->cli, "%s is in use by a running server; stop it, and retry", join->disk);
-    return -1;
+    return DFS_OK;
 }
 
 static bool replaces_last_replicas(const struct join *join)
@@ -374,7 +370,7 @@ static bool replaces_last_replicas(const struct join *join)
     return join->given[JOIN_REPLACE] != NULL && end != NULL && strcmp(end, JOIN_TOKEN_LAST_REPLICAS) == 0;
 }
 
-static int add(struct join *join, json_t *old, bool has_store)
+static enum dfs_status add(struct join *join, json_t *old, bool has_store)
 {
     const char *const directories[] = {join->config_dir, join->disk, NULL};
     struct dfs_why why = {.text = ""};
@@ -392,30 +388,34 @@ static int add(struct join *join, json_t *old, bool has_store)
         status = write_config(join, old, &why);
     if (status != DFS_OK)
         return cli_fail("JOIN", status, why.text);
-    const int rc = make_store(join, old == NULL);
+    const enum dfs_status rc = make_store(join, old == NULL);
 
-    if (rc == 0 && !has_store && replaces_last_replicas(join))
+    if (rc == DFS_OK && !has_store && replaces_last_replicas(join))
         (void)fprintf(stderr, "dfs: warning: the old disk may hold the last replicas of some blocks; keep it until "
                               "dfs fsck finds no lost files, or adopt it by repeating this command with it\n");
-    if (rc == 0)
+    if (rc == DFS_OK)
         say(join, join->given[JOIN_REPLACE] == NULL ? "has been added to the cluster"
                   : has_store                       ? "has been adopted with its blocks"
                                                     : "has a new, empty disk");
     return rc;
 }
 
-static int run(struct join *join)
+static enum dfs_status run(struct join *join)
 {
     DFS_ASSERT(join->disk != NULL);
     char *config = file_of(join, ".json");
     char *marker = dfs_path_join(join->disk, "marker");
     const bool has_store = dfs_file_exists(marker);
     json_t *old = dfs_json_file_load(config, NULL);
-    int rc = has_store && old == NULL && join->given[JOIN_REPLACE] == NULL ? finish_config(join) : 0;
+    enum dfs_status rc = has_store && old == NULL && join->given[JOIN_REPLACE] == NULL ? finish_config(join) : DFS_OK;
 
-    if (rc == 0)
+    const bool is_complete = join->given[JOIN_REPLACE] == NULL && has_store && dfs_file_exists(config);
+
+    if (rc == DFS_OK && is_complete)
+        say(join, "is already a data server");
+    if (rc == DFS_OK && !is_complete)
         rc = check_owners(join, config, has_store);
-    if (rc < 0)
+    if (rc == DFS_OK && !is_complete)
         rc = add(join, old, has_store);
     json_decref(old);
     dfs_free(marker);
@@ -442,7 +442,7 @@ bool node_join_name_is_free(const char *name)
 
 /* These return -1 to continue, otherwise the exit code. */
 
-static int take_token(struct join *join)
+static enum dfs_status take_token(struct join *join)
 {
     const struct cli_options *cli = join->cli;
     struct dfs_why why;
@@ -463,10 +463,10 @@ static int take_token(struct join *join)
         return cli_bad_usage(cli, join->given[JOIN_REPLACE] != NULL
                                       ? "--replace requires a token for that server: dfs cluster token --replace NAME"
                                       : "--token: this token replaces an existing data server; add --replace");
-    return -1;
+    return DFS_OK;
 }
 
-static int take(struct join *join, const char *cluster)
+static enum dfs_status take(struct join *join, const char *cluster)
 {
     const struct cli_options *cli = join->cli;
     const char *metadata = join->given[JOIN_METADATA];
@@ -495,21 +495,21 @@ static int take(struct join *join, const char *cluster)
         if (dfs_address_check(join->advertise, &why) != DFS_OK)
             return cli_bad_usage(cli, "--address: %s", why.text);
     }
-    return -1;
+    return DFS_OK;
 }
 
-static int take_and_run(struct join *join, const char *cluster)
+static enum dfs_status take_and_run(struct join *join, const char *cluster)
 {
-    int rc = take(join, cluster);
+    enum dfs_status rc = take(join, cluster);
 
-    if (rc < 0)
+    if (rc == DFS_OK)
         rc = run(join);
     dfs_free(join->disk);
     dfs_free(join->name);
     return rc;
 }
 
-int node_join(const struct cli_options *cli, const struct node_join_options *options)
+enum dfs_status node_join(const struct cli_options *cli, const struct node_join_options *options)
 {
     struct join join = {.cli = cli,
                         .config_dir = options->config_dir,
@@ -529,26 +529,26 @@ int node_join(const struct cli_options *cli, const struct node_join_options *opt
     return take_and_run(&join, options->cluster);
 }
 
-int cli_node_join(int argc, char **argv)
+enum dfs_status cli_node_join(int argc, char **argv)
 {
     struct join join = {.port = 0};
     struct cli_options cli;
     int at;
-    int rc;
+    enum dfs_status rc;
 
     cli_options_init(&cli, "node join", join_list, sizeof join_list / sizeof join_list[0]);
     while ((at = cli_options_next(&cli, argc, argv)) >= 0)
         join.given[at] = at == JOIN_REPLACE ? "" : cli.options.value;
     if (at == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
+        return DFS_BAD_USAGE;
     rc = cli_check_arguments(&cli, 1, 1, "argument HOST[:PORT][,...] (the auth server's host)");
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     join.cli = &cli;
     join.config_dir = join.given[JOIN_CONFIG_DIR] != NULL ? join.given[JOIN_CONFIG_DIR] : SERVICE_CONFIG_DIR;
     join.server_name = join.given[JOIN_NAME];
     rc = take_token(&join);
-    if (rc < 0)
+    if (rc == DFS_OK)
         rc = take_and_run(&join, cli.options.arguments[0]);
     dfs_wipe(&join.token, sizeof join.token);
     return rc;

@@ -502,7 +502,7 @@ enum dfs_status control_join_check(const struct control_join_options *options, e
     return join_free(join, status == DFS_OK ? check(join) : status, ret_why);
 }
 
-int control_join(const struct cli_options *cli, const struct control_join_options *options)
+enum dfs_status control_join(const struct cli_options *cli, const struct control_join_options *options)
 {
     struct join *join = join_new(options);
     enum control_standing standing = CONTROL_STRANGER;
@@ -515,5 +515,5 @@ int control_join(const struct cli_options *cli, const struct control_join_option
         status = run(join);
     if (status == DFS_OK)
         print_result(cli, &join->local, standing == CONTROL_MEMBER);
-    return join_free(join, status, &why) == DFS_OK ? 0 : cli_fail("JOIN", status, why.text);
+    return join_free(join, status, &why) == DFS_OK ? DFS_OK : cli_fail("JOIN", status, why.text);
 }

@@ -184,8 +184,8 @@ static enum dfs_status leave_etcd(struct recovery *recovery)
     return control_write_json(directory, "meta.json", config, &recovery->why);
 }
 
-int control_recover(const struct cli_options *cli, const struct control_local *local,
-                    const struct control_recover_options *options)
+enum dfs_status control_recover(const struct cli_options *cli, const struct control_local *local,
+                                const struct control_recover_options *options)
 {
     const bool is_confirmed = options->is_confirmed;
     const bool accepts_loss = options->accepts_loss;
@@ -194,9 +194,9 @@ int control_recover(const struct cli_options *cli, const struct control_local *l
 
     if (status != DFS_OK)
         return cli_fail("control recover", status, recovery.why.text);
-    const int rc = cli_can_ask(cli, is_confirmed, "this revokes all other control hosts");
+    const enum dfs_status rc = cli_can_ask(cli, is_confirmed, "this revokes all other control hosts");
 
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     if (!is_confirmed &&
         !cli_ask(accepts_loss ? "Revoke all other control hosts, and discard the changes that this one lacks?"
@@ -222,5 +222,5 @@ int control_recover(const struct cli_options *cli, const struct control_local *l
         (void)printf(
             "dfs status names any missing data servers. If they are permanently lost, stop the three services,\n"
             "and repeat this command with --lost NAME for each of them.\n");
-    return 0;
+    return DFS_OK;
 }

@@ -51,15 +51,15 @@ bool fingerprint_parse(const char *text, uint8_t ret_fingerprint[DFS_FINGERPRINT
 
 /* Tokens ----------------------------------------------------------------------------------------------------------- */
 
-int join_token_make(const char *auth_config, const char *life, const char *fingerprint, const char *replaced,
-                    bool has_last_replicas, char ret_token[JOIN_TOKEN_BYTES])
+enum dfs_status join_token_make(const char *auth_config, const char *life, const char *fingerprint,
+                                const char *replaced, bool has_last_replicas, char ret_token[JOIN_TOKEN_BYTES])
 {
     char secret[MAKING_PASSWORD_BYTES];
     char random[MAKING_PASSWORD_BYTES];
     char name[JOIN_TOKEN_NAME_BYTES];
     const char *const arguments[] = {"user",      "add", name,       "--scope",   DFS_SCOPE_JOIN,
                                      "--expires", life,  "--config", auth_config, NULL};
-    int rc;
+    enum dfs_status rc;
 
     making_password(secret);
     making_password(random);
@@ -69,7 +69,7 @@ int join_token_make(const char *auth_config, const char *life, const char *finge
     else
         (void)snprintf(name, sizeof name, "join-%.8s", random);
     rc = making_run("dfs-auth", arguments, secret);
-    if (rc == 0)
+    if (rc == DFS_OK)
         (void)snprintf(ret_token, JOIN_TOKEN_BYTES, "%s.%s.%s", name, secret, fingerprint);
     dfs_wipe(secret, sizeof secret);
     return rc;

@@ -33,8 +33,8 @@ bool fingerprint_parse(const char *text, uint8_t ret_fingerprint[DFS_FINGERPRINT
 
 /* Makes an account for a new token with dfs-auth, which prints why not. `replaced` is the ID of the data server
  * that the token replaces, or NULL. Returns the exit code. */
-int join_token_make(const char *auth_config, const char *life, const char *fingerprint, const char *replaced,
-                    bool has_last_replicas, char ret_token[JOIN_TOKEN_BYTES]);
+enum dfs_status join_token_make(const char *auth_config, const char *life, const char *fingerprint,
+                                const char *replaced, bool has_last_replicas, char ret_token[JOIN_TOKEN_BYTES]);
 
 /* BAD_USAGE: it is none, or only a part of one. */
 enum dfs_status join_token_parse(const char *text, struct join_token *ret_token, struct dfs_why *ret_why);

@@ -90,11 +90,11 @@ static bool has_later_work(struct tree_run run)
         {{DFS_SITE_FIRST, .path = snapshot.path}, snapshot}, .mode = DFS_SYNC_DRY_RUN, .removes = true};
     run.lists = false;
     run.is_quiet = true;
-    return tree_run(&run) == 0 && tree_run_changes(&run) > 0;
+    return tree_run(&run) == DFS_OK && tree_run_changes(&run) > 0;
 }
 
 /* The next run trusts the mark, so what has changed since the undo snapshot is compared once more. */
-static int mark_common(const struct mirror *mirror, struct tree_run run, uint64_t created_ms)
+static enum dfs_status mark_common(const struct mirror *mirror, struct tree_run run, uint64_t created_ms)
 {
     const struct remote *remote = &mirror->store.remote;
     struct dfs_m_set_snapshot mark = {.path = dfs_text_of(mirror->store.path),
@@ -106,9 +106,10 @@ static int mark_common(const struct mirror *mirror, struct tree_run run, uint64_
     struct tree_snapshots list;
 
     if (remote_call(remote, DFS_CLIENT_SET_SNAPSHOT, &mark, NULL, NULL) != DFS_OK)
-        return 0;
-    int rc =
-        tree_snapshots(remote, mirror->store.path, &list) == DFS_OK ? 0 : fault_report("MIRROR", mirror->store.path);
+        return DFS_OK;
+    enum dfs_status rc = tree_snapshots(remote, mirror->store.path, &list) == DFS_OK
+                             ? DFS_OK
+                             : fault_report("MIRROR", mirror->store.path);
 
     for (size_t i = 0; i < list.count; i++) {
         const struct dfs_sync_tree tree = tree_snapshot_tree(DFS_SITE_SECOND, mirror->store.path, &list.at[i]);
@@ -125,15 +126,15 @@ static int mark_common(const struct mirror *mirror, struct tree_run run, uint64_
     run.policy.guard = DFS_GUARD_NONE;
     run.policy.reads_all = false;
     run.policy.undo = NULL;
-    if (rc == 0 && (rc = tree_run(&run)) == 0 && tree_run_changes(&run) > 0)
+    if (rc == DFS_OK && (rc = tree_run(&run)) == DFS_OK && tree_run_changes(&run) > 0)
         rc = cli_fail("MIRROR", DFS_PRECONDITION_FAILED, "another program wrote to the target during the run");
-    if (rc != 0 && mark.deletes != 0)
+    if (rc != DFS_OK && mark.deletes != 0)
         (void)remote_call(remote, DFS_CLIENT_SET_SNAPSHOT, &mark, NULL, NULL);
     tree_snapshots_close(&list);
     return rc;
 }
 
-int mirror_adopt(struct mirror *mirror)
+enum dfs_status mirror_adopt(struct mirror *mirror)
 {
     const struct tree_snapshot *snapshot = mirror_to_adopt(mirror);
 
@@ -145,7 +146,8 @@ int mirror_adopt(struct mirror *mirror)
     struct common common = {.newest_ms = snapshot->created_ms};
     struct tree_run run = mirror->how;
     struct dfs_sync_policy *policy = &run.policy;
-    int rc = policy->repairs || find_common(mirror, &common) == DFS_OK ? 0 : fault_report("MIRROR", mirror->store.path);
+    enum dfs_status rc =
+        policy->repairs || find_common(mirror, &common) == DFS_OK ? DFS_OK : fault_report("MIRROR", mirror->store.path);
 
     (void)dfs_tree_path(mirror->store.path, ".dfs-staging", mirror->store.staging);
     policy->trees[DFS_SOURCE] = tree_snapshot_tree(DFS_SITE_FIRST, mirror->directory, snapshot);
@@ -165,13 +167,13 @@ int mirror_adopt(struct mirror *mirror)
                       "dfs: mirror: warning: the source has changed since the snapshot \"%s\"; for the rest, take "
                       "another and repeat the command\n",
                       dfs_quote_text(snapshot->name).text);
-    if (rc == 0) {
+    if (rc == DFS_OK) {
         rc = tree_run(&run);
         print_result(mirror, &run, snapshot);
     }
-    if (rc == 0 && policy->removes && !mirror->is_dry && (run.view.has_changed || common.source != snapshot))
+    if (rc == DFS_OK && policy->removes && !mirror->is_dry && (run.view.has_changed || common.source != snapshot))
         rc = mark_common(mirror, run, snapshot->created_ms);
-    if (rc == 0 && mirror->verifies)
+    if (rc == DFS_OK && mirror->verifies)
         rc = mirror_verify(mirror, snapshot, policy->trees[DFS_TARGET], snapshot->name);
     tree_snapshots_close(&common.all);
     tree_snapshots_close(&common.theirs);

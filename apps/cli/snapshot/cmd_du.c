@@ -88,7 +88,8 @@ static enum dfs_status count_inode(const struct remote *remote, struct usage *us
     return status;
 }
 
-static int measure(struct tree_run run, const struct tree_snapshot *snapshot, const struct tree_snapshot *next)
+static enum dfs_status measure(struct tree_run run, const struct tree_snapshot *snapshot,
+                               const struct tree_snapshot *next)
 {
     struct usage usage = {.last = NULL};
     char size[CLI_SIZE_BYTES];
@@ -99,36 +100,36 @@ static int measure(struct tree_run run, const struct tree_snapshot *snapshot, co
     run.policy.trees[DFS_TARGET] = tree_snapshot_tree(DFS_SITE_FIRST, run.shown, snapshot);
     run.report = note_change;
     run.ctx = &usage;
-    int rc = tree_run(&run);
+    enum dfs_status rc = tree_run(&run);
 
     for (struct inode *inode; (inode = usage.last) != NULL; dfs_free(inode)) {
         usage.last = inode->next;
-        if (rc == 0 && count_inode(&run.remote, &usage, inode) != DFS_OK)
+        if (rc == DFS_OK && count_inode(&run.remote, &usage, inode) != DFS_OK)
             rc = fault_report(run.verb, run.shown);
     }
     dfs_map_close(&usage.inodes);
-    if (rc == 0 && run.json)
+    if (rc == DFS_OK && run.json)
         cli_print_json_line(json_pack("{s:s, s:o, s:o}", "name", snapshot->name, "bytes", cli_json_number(usage.bytes),
                                       "files", cli_json_number(usage.files)));
-    else if (rc == 0)
+    else if (rc == DFS_OK)
         (void)printf("%10s  %8llu  %s\n", cli_size(usage.bytes, size), (unsigned long long)usage.files,
                      cli_shown(snapshot->name, shown));
     return rc;
 }
 
-static int measure_all(struct subject *subject, struct tree_run *run)
+static enum dfs_status measure_all(struct subject *subject, struct tree_run *run)
 {
     const struct tree_snapshots *list = &subject->snapshots;
-    int rc = 0;
+    enum dfs_status rc = DFS_OK;
 
     if (!run->json)
         (void)printf("%10s  %8s  %s\n", "SIZE", "FILES", "SNAPSHOT");
-    for (size_t i = 0; rc == 0 && i < list->count; i++)
+    for (size_t i = 0; rc == DFS_OK && i < list->count; i++)
         rc = measure(*run, &list->at[i], i + 1 < list->count ? &list->at[i + 1] : NULL);
     return rc;
 }
 
-int cli_snapshot_du(int argc, char **argv)
+enum dfs_status cli_snapshot_du(int argc, char **argv)
 {
     return subject_run(&(struct subject){"snapshot du", "DU", {"argument DIR"}, 1, .run = measure_all}, argc, argv);
 }

@@ -66,7 +66,7 @@ struct command {
     struct cli_session other;
 };
 
-static int take_option(struct command *command, int at)
+static enum dfs_status take_option(struct command *command, int at)
 {
     const char *value = command->cli.options.value;
     struct dfs_why why;
@@ -86,22 +86,22 @@ static int take_option(struct command *command, int at)
         command->to_profile = value;
     if (at == ONLY)
         command->mirror.only = value;
-    return -1;
+    return DFS_OK;
 }
 
-static int read_command(struct command *command, int argc, char **argv)
+static enum dfs_status read_command(struct command *command, int argc, char **argv)
 {
     struct cli_options *cli = &command->cli;
-    int rc = -1;
+    enum dfs_status rc = DFS_OK;
     int at = DFS_OPTIONS_END;
 
     cli_options_init(cli, "mirror", mirror_list, sizeof mirror_list / sizeof mirror_list[0]);
-    while (rc < 0 && (at = cli_options_next(cli, argc, argv)) >= 0)
+    while (rc == DFS_OK && (at = cli_options_next(cli, argc, argv)) >= 0)
         rc = take_option(command, at);
-    if (rc >= 0 || at == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
+    if (rc != DFS_OK || at == DFS_OPTIONS_BAD)
+        return DFS_BAD_USAGE;
     rc = cli_check_arguments(cli, 2, 2, cli->options.arguments_count == 0 ? "argument DIR" : "argument TARGET");
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     if (command->has[LOCAL] == (command->to_profile != NULL))
         return cli_bad_usage(cli, "say where TARGET is, with either --local or --to-profile FILE");
@@ -119,7 +119,7 @@ static int read_command(struct command *command, int argc, char **argv)
     if (command->mirror.store.path[0] == '\0' || (!command->has[LOCAL] && command->to_profile[0] == '\0'))
         return cli_bad_usage(cli, "the target or its profile is empty; name a new or empty directory");
     rc = cli_take_folder(cli, cli->options.arguments[0], command->directory);
-    return rc >= 0 || command->has[LOCAL] ? rc : cli_take_folder(cli, command->mirror.store.path, command->target);
+    return rc != DFS_OK || command->has[LOCAL] ? rc : cli_take_folder(cli, command->mirror.store.path, command->target);
 }
 
 static void take_cluster(void *ctx, const struct dfs_client_result *result)
@@ -198,7 +198,7 @@ static enum dfs_status check_newest(const struct mirror *mirror, uint64_t age_ma
     return DFS_OK;
 }
 
-static int run(struct command *command)
+static enum dfs_status run(struct command *command)
 {
     struct mirror *mirror = &command->mirror;
     struct store *store = &mirror->store;
@@ -235,17 +235,17 @@ static int run(struct command *command)
         return fault_report("MIRROR", store->path);
     if (!has[LOCAL] && !has[ADOPT] && !has[REPAIR])
         warn_of_limit(command);
-    const int rc = has[ADOPT] || has[REPAIR] ? mirror_adopt(mirror) : mirror_run(mirror);
+    const enum dfs_status rc = has[ADOPT] || has[REPAIR] ? mirror_adopt(mirror) : mirror_run(mirror);
 
-    if (rc == 0 && has[MAX_AGE] && check_newest(mirror, command->age_max_ms) != DFS_OK)
+    if (rc == DFS_OK && has[MAX_AGE] && check_newest(mirror, command->age_max_ms) != DFS_OK)
         return fault_report("MIRROR", mirror->directory);
-    if (rc == 0 && command->is_same_cluster)
+    if (rc == DFS_OK && command->is_same_cluster)
         (void)fputs("dfs: mirror: warning: the target is in the same cluster, and would be lost with it\n", stderr);
     return rc;
 }
 
 /* The target identifies a mirror, together with the profile of its cluster and the snapshots that it copies. */
-static void report(struct command *command, int rc)
+static void report(struct command *command, enum dfs_status rc)
 {
     const char *only = command->mirror.only;
     const char *failure = cli_last_failure()[0] != '\0' ? cli_last_failure() : "a copy is incomplete or differs";
@@ -259,28 +259,28 @@ static void report(struct command *command, int rc)
     dfs_conf_text_add(&detail, "%.*s%s%s%s%s", (int)bytes, path, command->has[LOCAL] ? "" : ":", command->target,
                       only[0] != '\0' ? "," : "", only);
     dfs_service_draft_init(&draft, DFS_SERVICE_MIRROR, detail.bytes, command->period_ms);
-    dfs_service_draft_set(&draft, rc != 0 ? failure : NULL, NULL);
+    dfs_service_draft_set(&draft, rc != DFS_OK ? failure : NULL, NULL);
     cli_service_report(&command->source, &draft);
     dfs_conf_text_close(&detail);
     dfs_free(path);
 }
 
-int cli_mirror(int argc, char **argv)
+enum dfs_status cli_mirror(int argc, char **argv)
 {
     struct command command = {.mirror.only = ""};
-    int rc = read_command(&command, argc, argv);
+    enum dfs_status rc = read_command(&command, argc, argv);
 
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     struct cli_options other = command.cli;
 
     other.profile = command.to_profile;
     rc = cli_session_open(&command.source, &command.cli, true, "MIRROR");
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     if (!command.has[LOCAL])
         rc = cli_session_open(&command.other, &other, true, "MIRROR (target)");
-    if (rc == 0)
+    if (rc == DFS_OK)
         rc = run(&command);
     if (!command.has[DRY_RUN] && !command.has[ADOPT] && !command.has[REPAIR] &&
         command.source.interrupts + command.other.interrupts == 0)

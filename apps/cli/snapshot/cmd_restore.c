@@ -40,19 +40,20 @@ static enum dfs_status check_parents(const struct subject *subject, const struct
     return DFS_OK;
 }
 
-static int restore(struct subject *subject, struct tree_run *run)
+static enum dfs_status restore(struct subject *subject, struct tree_run *run)
 {
     const struct dfs_options *options = &subject->cli.options;
     struct dfs_sync_policy *policy = &run->policy;
     struct dfs_tree_entry entry;
-    int rc = options->arguments_count > 2 ? cli_take_folder(&subject->cli, options->arguments[2], subject->only) : -1;
+    enum dfs_status rc =
+        options->arguments_count > 2 ? cli_take_folder(&subject->cli, options->arguments[2], subject->only) : DFS_OK;
 
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     if (options->arguments_count > 2 && subject->only[0] == '\0')
         return cli_bad_usage(&subject->cli, "PATH is empty; omit it to restore the whole directory");
     if (!subject_open(subject, options->arguments[1], &policy->trees[DFS_SOURCE]))
-        return dfs_status_exit_code(DFS_NOT_FOUND);
+        return DFS_NOT_FOUND;
     policy->only = subject->only[0] != '\0' ? subject->only : NULL;
     const enum dfs_status status =
         remote_look(&run->remote, policy->trees[DFS_SOURCE].past, subject->only, DFS_KIND_ANY, &entry);
@@ -68,11 +69,11 @@ static int restore(struct subject *subject, struct tree_run *run)
     policy->undo_keep_ms = UNDO_KEEP_MS;
     rc = tree_run(run);
     if (!run->lists)
-        print_result(run, options->arguments[1], rc == 0);
+        print_result(run, options->arguments[1], rc == DFS_OK);
     return rc;
 }
 
-int cli_snapshot_restore(int argc, char **argv)
+enum dfs_status cli_snapshot_restore(int argc, char **argv)
 {
     struct subject subject = {"snapshot restore", "RESTORE", {"argument DIR", "argument NAME"}, 3, restore,
                               .has_dry_run = true};
@@ -80,18 +81,18 @@ int cli_snapshot_restore(int argc, char **argv)
     return subject_run(&subject, argc, argv);
 }
 
-static int diff(struct subject *subject, struct tree_run *run)
+static enum dfs_status diff(struct subject *subject, struct tree_run *run)
 {
     const struct dfs_options *options = &subject->cli.options;
 
     run->lists = true;
     if (!subject_open(subject, options->arguments[1], &run->policy.trees[DFS_TARGET]) ||
         (options->arguments_count > 2 && !subject_open(subject, options->arguments[2], &run->policy.trees[DFS_SOURCE])))
-        return dfs_status_exit_code(DFS_NOT_FOUND);
+        return DFS_NOT_FOUND;
     return tree_run(run);
 }
 
-int cli_snapshot_diff(int argc, char **argv)
+enum dfs_status cli_snapshot_diff(int argc, char **argv)
 {
     return subject_run(&(struct subject){"snapshot diff", "DIFF", {"argument DIR", "argument OLD"}, 3, .run = diff},
                        argc, argv);

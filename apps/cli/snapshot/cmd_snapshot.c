@@ -19,7 +19,7 @@ struct order {
     char warning[DFS_WORDS_BYTES_MAX + 1];
 };
 
-int cli_read_duration(const struct cli_options *cli, const char *option, uint64_t *ret_ms)
+enum dfs_status cli_read_duration(const struct cli_options *cli, const char *option, uint64_t *ret_ms)
 {
     const char *dashes = strcmp(option, "DURATION") == 0 ? "" : "--";
     struct dfs_why why;
@@ -30,21 +30,21 @@ int cli_read_duration(const struct cli_options *cli, const char *option, uint64_
     if (ns < (int64_t)DFS_SECONDS || (uint64_t)ns / DFS_MILLISECONDS > DFS_KEEP_MS_MAX)
         return cli_bad_usage(cli, "%s%s: the duration must be between 1s and 100 years", dashes, option);
     *ret_ms = (uint64_t)ns / DFS_MILLISECONDS;
-    return -1;
+    return DFS_OK;
 }
 
 /* `at`: what cli_options_next returned last. Returns -1, or the exit code. */
-static int take_arguments(struct order *order, int at)
+static enum dfs_status take_arguments(struct order *order, int at)
 {
     static const char *const missing[] = {"argument DIR", "argument NAME", "argument DURATION"};
     const struct cli_options *cli = &order->cli;
     const int count = 2 + order->has_duration;
 
     if (at == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
-    const int rc = cli_check_arguments(cli, count, count, missing[cli->options.arguments_count % 3]);
+        return DFS_BAD_USAGE;
+    const enum dfs_status rc = cli_check_arguments(cli, count, count, missing[cli->options.arguments_count % 3]);
 
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     if (cli->options.arguments[0][0] == '\0')
         return cli_bad_usage(cli, "the directory is empty; use / for the top directory");
@@ -65,7 +65,8 @@ static void take_change(void *ctx, const struct dfs_client_result *result)
 }
 
 /* `done`: such as "created snapshot". Returns the exit code. */
-static int send_order(struct order *order, enum dfs_client_command code, const void *request, const char *done)
+static enum dfs_status send_order(struct order *order, enum dfs_client_command code, const void *request,
+                                  const char *done)
 {
     const char *fault = dfs_snapshot_name_fault(dfs_text_of(order->name));
     char what[DFS_PATH_BYTES_MAX + 16];
@@ -75,13 +76,13 @@ static int send_order(struct order *order, enum dfs_client_command code, const v
     (void)snprintf(what, sizeof what, "SNAPSHOT /%s", order->folder);
     if (fault != NULL)
         return cli_fail(what, DFS_BAD_REQUEST, fault);
-    int rc = cli_session_open(&session, &order->cli, true, what);
+    enum dfs_status rc = cli_session_open(&session, &order->cli, true, what);
 
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     rc = cli_session_do(&session, what, code, request, take_change, order);
     cli_session_close(&session);
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     if (order->warning[0] != '\0')
         (void)fprintf(stderr, "dfs: warning: %s\n", cli_shown(order->warning, shown[0]));
@@ -90,10 +91,10 @@ static int send_order(struct order *order, enum dfs_client_command code, const v
                                  order->tick != 0 ? cli_json_number(order->tick) : NULL));
     else
         (void)printf("%s %s of /%s\n", done, cli_shown(order->name, shown[0]), cli_shown(order->folder, shown[1]));
-    return 0;
+    return DFS_OK;
 }
 
-int cli_snapshot_create(int argc, char **argv)
+enum dfs_status cli_snapshot_create(int argc, char **argv)
 {
     enum { KEEP, PROTECT };
     static const struct dfs_option list[] = {
@@ -103,53 +104,53 @@ int cli_snapshot_create(int argc, char **argv)
     };
     struct dfs_m_set_snapshot request = {.deletes = 0};
     struct order order = {.tick = 0};
-    int rc = -1;
+    enum dfs_status rc = DFS_OK;
     int at;
 
     cli_options_init(&order.cli, "snapshot create", list, sizeof list / sizeof list[0]);
-    while (rc < 0 && (at = cli_options_next(&order.cli, argc, argv)) >= 0) {
+    while (rc == DFS_OK && (at = cli_options_next(&order.cli, argc, argv)) >= 0) {
         request.is_protected |= at == PROTECT;
-        rc = at == KEEP ? cli_read_duration(&order.cli, "keep", &request.keep_ms) : -1;
+        rc = at == KEEP ? cli_read_duration(&order.cli, "keep", &request.keep_ms) : DFS_OK;
     }
-    rc = rc < 0 ? take_arguments(&order, at) : rc;
-    if (rc >= 0)
+    rc = rc == DFS_OK ? take_arguments(&order, at) : rc;
+    if (rc != DFS_OK)
         return rc;
     request.path = dfs_text_of(order.folder);
     request.name = dfs_text_of(order.name);
     return send_order(&order, DFS_CLIENT_SET_SNAPSHOT, &request, "created snapshot");
 }
 
-static int keep_or_release(int argc, char **argv, bool keeps)
+static enum dfs_status keep_or_release(int argc, char **argv, bool keeps)
 {
     static const struct dfs_option list[] = {CLI_OPTIONS};
     struct dfs_m_keep_snapshot request = {.ends_holds = !keeps};
     struct order order = {.has_duration = keeps};
 
     cli_options_init(&order.cli, keeps ? "snapshot keep" : "snapshot release", list, sizeof list / sizeof list[0]);
-    int rc = take_arguments(&order, cli_options_next(&order.cli, argc, argv));
+    enum dfs_status rc = take_arguments(&order, cli_options_next(&order.cli, argc, argv));
 
-    if (rc < 0 && keeps) {
+    if (rc == DFS_OK && keeps) {
         order.cli.options.value = order.cli.options.arguments[2];
         rc = cli_read_duration(&order.cli, "DURATION", &request.keep_ms);
     }
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     request.path = dfs_text_of(order.folder);
     request.name = dfs_text_of(order.name);
     return send_order(&order, DFS_CLIENT_KEEP_SNAPSHOT, &request, keeps ? "keeping snapshot" : "released snapshot");
 }
 
-int cli_snapshot_keep(int argc, char **argv)
+enum dfs_status cli_snapshot_keep(int argc, char **argv)
 {
     return keep_or_release(argc, argv, true);
 }
 
-int cli_snapshot_release(int argc, char **argv)
+enum dfs_status cli_snapshot_release(int argc, char **argv)
 {
     return keep_or_release(argc, argv, false);
 }
 
-int cli_snapshot_schedule(int argc, char **argv)
+enum dfs_status cli_snapshot_schedule(int argc, char **argv)
 {
     enum { EVERY, KEEP, OFF };
     static const struct dfs_option list[] = {
@@ -161,17 +162,17 @@ int cli_snapshot_schedule(int argc, char **argv)
     struct dfs_m_set_schedule request = {.every_ms = 0};
     struct order order = {.tick = 0};
     bool is_off = false;
-    int rc = -1;
+    enum dfs_status rc = DFS_OK;
     int at;
 
     cli_options_init(&order.cli, "snapshot schedule", list, sizeof list / sizeof list[0]);
-    while (rc < 0 && (at = cli_options_next(&order.cli, argc, argv)) >= 0) {
+    while (rc == DFS_OK && (at = cli_options_next(&order.cli, argc, argv)) >= 0) {
         is_off = is_off || at == OFF;
         if (at != OFF)
             rc = cli_read_duration(&order.cli, list[at].name, at == EVERY ? &request.every_ms : &request.keep_ms);
     }
-    rc = rc < 0 ? take_arguments(&order, at) : rc;
-    if (rc >= 0)
+    rc = rc == DFS_OK ? take_arguments(&order, at) : rc;
+    if (rc != DFS_OK)
         return rc;
     if (is_off ? request.every_ms != 0 || request.keep_ms != 0 : request.every_ms == 0 || request.keep_ms == 0)
         return cli_bad_usage(&order.cli, "give either both --every and --keep, or --off");
@@ -264,7 +265,7 @@ static int by_creation(const void *a, const void *b)
                : left->tick != right->tick;
 }
 
-static int print_doomed(const struct listing *listing, const struct tree_snapshot *at)
+static enum dfs_status print_doomed(const struct listing *listing, const struct tree_snapshot *at)
 {
     char shown[2][CLI_SHOWN_BYTES];
 
@@ -277,16 +278,16 @@ static int print_doomed(const struct listing *listing, const struct tree_snapsho
         (void)printf("would delete %ssnapshot %s of /%s%s\n", at->is_protected ? "protected " : "",
                      cli_shown(at->name, shown[0]), cli_shown(at->path, shown[1]),
                      at->holds > 0 ? ", which is held" : "");
-    return 0;
+    return DFS_OK;
 }
 
-static int read_and_print(void *ctx)
+static enum dfs_status read_and_print(void *ctx)
 {
     const struct listing *listing = ctx;
     struct tree_snapshots snapshots;
     json_t *schedules = json_array();
     const enum dfs_status status = tree_snapshots_ever(&listing->remote, listing->folder, &snapshots);
-    int rc = 0;
+    enum dfs_status rc = DFS_OK;
 
     if (snapshots.count > 1)
         qsort(snapshots.at, snapshots.count, sizeof *snapshots.at, by_creation);
@@ -305,19 +306,19 @@ static int read_and_print(void *ctx)
     return rc;
 }
 
-static int show(const struct cli_options *cli, const char *folder, const char *doomed)
+static enum dfs_status show(const struct cli_options *cli, const char *folder, const char *doomed)
 {
     struct cli_session session;
-    int rc = cli_session_open(&session, cli, true, "SNAPSHOTS");
+    enum dfs_status rc = cli_session_open(&session, cli, true, "SNAPSHOTS");
 
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     rc = read_and_print(&(struct listing){{.session = &session}, folder, doomed, cli->json});
     cli_session_close(&session);
     return rc;
 }
 
-int cli_snapshot_list(int argc, char **argv)
+enum dfs_status cli_snapshot_list(int argc, char **argv)
 {
     static const struct dfs_option list[] = {CLI_OPTIONS};
     char folder[DFS_PATH_BYTES_MAX + 1];
@@ -325,15 +326,15 @@ int cli_snapshot_list(int argc, char **argv)
 
     cli_options_init(&cli, "snapshot list", list, sizeof list / sizeof list[0]);
     if (cli_options_next(&cli, argc, argv) == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
-    int rc = cli_check_arguments(&cli, 0, 1, "argument DIR");
+        return DFS_BAD_USAGE;
+    enum dfs_status rc = cli_check_arguments(&cli, 0, 1, "argument DIR");
 
-    if (rc < 0 && cli.options.arguments_count == 1)
+    if (rc == DFS_OK && cli.options.arguments_count == 1)
         rc = cli_take_folder(&cli, cli.options.arguments[0], folder);
-    return rc >= 0 ? rc : show(&cli, cli.options.arguments_count == 1 ? folder : NULL, NULL);
+    return rc != DFS_OK ? rc : show(&cli, cli.options.arguments_count == 1 ? folder : NULL, NULL);
 }
 
-int cli_snapshot_delete(int argc, char **argv)
+enum dfs_status cli_snapshot_delete(int argc, char **argv)
 {
     static const struct dfs_option list[] = {{"dry-run", 0, NULL, "only show what would be deleted"}, CLI_OPTIONS};
     struct order order = {.tick = 0};
@@ -343,10 +344,10 @@ int cli_snapshot_delete(int argc, char **argv)
     cli_options_init(&order.cli, "snapshot delete", list, sizeof list / sizeof list[0]);
     while ((at = cli_options_next(&order.cli, argc, argv)) >= 0)
         is_dry = true;
-    const int rc = take_arguments(&order, at);
+    const enum dfs_status rc = take_arguments(&order, at);
 
-    if (rc >= 0 || is_dry)
-        return rc >= 0 ? rc : show(&order.cli, order.folder, order.name);
+    if (rc != DFS_OK || is_dry)
+        return rc != DFS_OK ? rc : show(&order.cli, order.folder, order.name);
     return send_order(
         &order, DFS_CLIENT_SET_SNAPSHOT,
         &(struct dfs_m_set_snapshot){.path = dfs_text_of(order.folder), .name = dfs_text_of(order.name), .deletes = 1},

@@ -169,27 +169,30 @@ static const struct tree_snapshot *next_missing(const struct mirror *mirror, uin
 /* The run ---------------------------------------------------------------------------------------------------------- */
 
 /* The newest copy that --only chooses, and the one whose whole name it is. After a failure, the next run reads all. */
-static int verify(struct mirror *mirror)
+static enum dfs_status verify(struct mirror *mirror)
 {
     char room[DFS_TREE_PATH_BYTES];
     struct dfs_sync_tree tree;
-    int rc = -1;
+    enum dfs_status rc = DFS_OK;
+    bool has_verified = false;
 
-    for (size_t i = mirror->copies.count; rc <= 0 && i-- > 0;) {
+    for (size_t i = mirror->copies.count; rc == DFS_OK && i-- > 0;) {
         struct copy *copy = &mirror->copies.at[i];
         const struct tree_snapshot *snapshot = copy->is_incomplete ? NULL : copy_original(copy, &mirror->snapshots);
 
         if (snapshot != NULL &&
-            (rc == 0 ? strcmp(snapshot->name, mirror->only) == 0 : is_chosen(mirror, snapshot->name)) &&
-            mirror->store.ops->find(&mirror->store, copy->name, &tree, room) == DFS_OK)
+            (has_verified ? strcmp(snapshot->name, mirror->only) == 0 : is_chosen(mirror, snapshot->name)) &&
+            mirror->store.ops->find(&mirror->store, copy->name, &tree, room) == DFS_OK) {
             rc = mirror_verify(mirror, snapshot, tree, copy->name);
-        copy->is_confirmed &= rc <= 0;
+            has_verified = true;
+        }
+        copy->is_confirmed &= rc == DFS_OK;
     }
-    if (rc > 0)
+    if (!has_verified)
+        return cli_fail("VERIFY", DFS_NOT_FOUND, "the source no longer has any snapshot that was copied; create one");
+    if (rc != DFS_OK)
         (void)mirror_save(mirror);
-    return rc >= 0
-               ? rc
-               : cli_fail("VERIFY", DFS_NOT_FOUND, "the source no longer has any snapshot that was copied; create one");
+    return rc;
 }
 
 /* Both this host's clock and the source's must say so, because either may be wrong. */
@@ -205,22 +208,22 @@ static bool has_expired(const struct mirror *mirror, const struct copy *copy)
 
 /* Of the copies that --only chooses, it spares the newest and the base of the next, and while the newest is
  * incomplete, all complete ones. */
-static int expire(struct mirror *mirror)
+static enum dfs_status expire(struct mirror *mirror)
 {
     struct copies *copies = &mirror->copies;
     size_t end = copies->count;
-    int rc = 0;
+    enum dfs_status rc = DFS_OK;
 
     while (end > 0 && !begins_with(copies->at[end - 1].name, mirror->only))
         end--;
-    for (size_t i = 0; mirror->keep_ms > 0 && rc == 0 && i + 1 < end && !remote_is_stopped(&mirror->how.remote);) {
+    for (size_t i = 0; mirror->keep_ms > 0 && rc == DFS_OK && i + 1 < end && !remote_is_stopped(&mirror->how.remote);) {
         const struct copy copy = copies->at[i];
 
         if (!begins_with(copy.name, mirror->only) || !has_expired(mirror, &copy) ||
             (copies->at[end - 1].is_incomplete && !copy.is_incomplete) ||
             copies_nearest(copies, &mirror->snapshots, UINT64_MAX) == &copies->at[i]) {
             i++;
-        } else if ((rc = mirror_drop(mirror, &copies->at[i])) == 0) {
+        } else if ((rc = mirror_drop(mirror, &copies->at[i])) == DFS_OK) {
             mirror_print(mirror, mirror->is_dry ? "would_remove" : "removed", copy.name);
             end--;
         }
@@ -248,7 +251,7 @@ static const struct tree_snapshot *first_missing(struct mirror *mirror, uint64_t
 
 /* Snapshots expire during a long run, so they are listed again after each copy. One bad snapshot must not block all
  * later ones, so the run continues until a second failure. */
-static int copy_missing(struct mirror *mirror)
+static enum dfs_status copy_missing(struct mirror *mirror)
 {
     const uint64_t last_tick = mirror->snapshots.at[mirror->snapshots.count - 1].tick;
     const struct tree_snapshot *next = first_missing(mirror, last_tick);
@@ -259,41 +262,41 @@ static int copy_missing(struct mirror *mirror)
     for (; next != NULL; next = next_missing(mirror, last_tick, failed_tick)) {
         const struct copy tried = {
             .cluster = mirror->snapshots.cluster, .tick = next->tick, .created_ms = next->created_ms};
-        const int rc = mirror_copy(mirror, next);
+        const enum dfs_status rc = mirror_copy(mirror, next);
 
-        if (rc != 0 && (!mirror->may_skip || failed_tick != 0))
+        if (rc != DFS_OK && (!mirror->may_skip || failed_tick != 0))
             return rc;
         if (mirror_snapshots(mirror) != DFS_OK)
             return fault_report("MIRROR", mirror->directory);
-        if (rc != 0 && copy_original(&tried, &mirror->snapshots) == NULL && mirror_newest(mirror) != NULL &&
+        if (rc != DFS_OK && copy_original(&tried, &mirror->snapshots) == NULL && mirror_newest(mirror) != NULL &&
             (next_missing(mirror, last_tick, 0) != NULL || mirror->copies.count > 0))
             (void)fprintf(stderr, "dfs: mirror: warning: that snapshot was deleted or has expired, and is skipped\n");
-        else if (rc != 0 && next_missing(mirror, last_tick, failed_tick = tried.tick) != mirror_newest(mirror))
+        else if (rc != DFS_OK && next_missing(mirror, last_tick, failed_tick = tried.tick) != mirror_newest(mirror))
             break;
     }
     if (failed_tick != 0 || mirror->copies.count == 0)
-        return dfs_status_exit_code(DFS_IO);
+        return DFS_IO;
     return mirror_reset(mirror, &mirror->copies.at[mirror->copies.count - 1]);
 }
 
 /* Copies also expire first, so that a shorter --keep helps a target that is full. */
-int mirror_run(struct mirror *mirror)
+enum dfs_status mirror_run(struct mirror *mirror)
 {
     struct store *store = &mirror->store;
     json_t *empty = copies_encode(&mirror->copies, mirror->directory);
     const bool is_locked =
         load_copies(mirror) == DFS_OK &&
         (mirror->is_dry || (store->ops->lock(store, empty) == DFS_OK && load_copies(mirror) == DFS_OK));
-    int rc = is_locked ? 0 : fault_report("MIRROR", store->path);
+    enum dfs_status rc = is_locked ? DFS_OK : fault_report("MIRROR", store->path);
 
     earlier_take_over_work(&mirror->copies, store->lease.value);
-    rc = rc == 0 && !may_be_refused(mirror) ? expire(mirror) : rc;
-    rc = rc == 0 ? copy_missing(mirror) : rc;
-    for (size_t i = 0; rc == 0 && i < mirror->copies.count; i++)
-        rc = mirror->copies.at[i].is_incomplete && !mirror->copies.at[i].is_loaded ? dfs_status_exit_code(DFS_IO) : 0;
-    rc = rc == 0 && mirror->verifies ? verify(mirror) : rc;
-    rc = rc == 0 ? expire(mirror) : rc;
-    if (lease_release(&store->lease) != DFS_OK && rc == 0)
+    rc = rc == DFS_OK && !may_be_refused(mirror) ? expire(mirror) : rc;
+    rc = rc == DFS_OK ? copy_missing(mirror) : rc;
+    for (size_t i = 0; rc == DFS_OK && i < mirror->copies.count; i++)
+        rc = mirror->copies.at[i].is_incomplete && !mirror->copies.at[i].is_loaded ? DFS_IO : DFS_OK;
+    rc = rc == DFS_OK && mirror->verifies ? verify(mirror) : rc;
+    rc = rc == DFS_OK ? expire(mirror) : rc;
+    if (lease_release(&store->lease) != DFS_OK && rc == DFS_OK)
         rc = fault_report("MIRROR", store->path);
     if (store->fd >= 0)
         (void)close(store->fd);

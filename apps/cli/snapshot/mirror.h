@@ -35,17 +35,19 @@ const struct tree_snapshot *mirror_newest(const struct mirror *mirror);
 const struct tree_snapshot *mirror_to_adopt(const struct mirror *mirror);
 
 /* All these return the exit code. This one copies the missing snapshots, verifies, and removes expired copies. */
-int mirror_run(struct mirror *mirror);
+enum dfs_status mirror_run(struct mirror *mirror);
 /* adopt.c: the target is an ordinary directory. */
-int mirror_adopt(struct mirror *mirror);
+enum dfs_status mirror_adopt(struct mirror *mirror);
 
 /* mirror_copy.c */
-int mirror_save(struct mirror *mirror);
-int mirror_drop(struct mirror *mirror, const struct copy *copy);
-int mirror_copy(struct mirror *mirror, const struct tree_snapshot *snapshot); /* an incomplete copy gives 0 too */
-int mirror_reset(struct mirror *mirror, const struct copy *copy); /* makes a cluster's work area equal to it */
-int mirror_verify(struct mirror *mirror, const struct tree_snapshot *snapshot, struct dfs_sync_tree copy,
-                  const char *name);
+enum dfs_status mirror_save(struct mirror *mirror);
+enum dfs_status mirror_drop(struct mirror *mirror, const struct copy *copy);
+enum dfs_status mirror_copy(struct mirror *mirror,
+                            const struct tree_snapshot *snapshot); /* an incomplete copy gives 0 too */
+enum dfs_status mirror_reset(struct mirror *mirror,
+                             const struct copy *copy); /* makes a cluster's work area equal to it */
+enum dfs_status mirror_verify(struct mirror *mirror, const struct tree_snapshot *snapshot, struct dfs_sync_tree copy,
+                              const char *name);
 void mirror_print(const struct mirror *mirror, const char *event, const char *name);
 
 #endif

@@ -15,9 +15,9 @@ static bool is_local(const struct mirror *mirror)
     return mirror->store.ops == &store_local;
 }
 
-static int check(const struct mirror *mirror, enum dfs_status status)
+static enum dfs_status check(const struct mirror *mirror, enum dfs_status status)
 {
-    return status == DFS_OK ? 0 : fault_report("MIRROR", mirror->store.path);
+    return status == DFS_OK ? DFS_OK : fault_report("MIRROR", mirror->store.path);
 }
 
 void mirror_print(const struct mirror *mirror, const char *event, const char *name)
@@ -32,20 +32,21 @@ void mirror_print(const struct mirror *mirror, const char *event, const char *na
                      cli_shown(name, shown));
 }
 
-int mirror_save(struct mirror *mirror)
+enum dfs_status mirror_save(struct mirror *mirror)
 {
     json_t *state = copies_encode(&mirror->copies, mirror->directory);
-    const int rc = mirror->is_dry ? 0 : check(mirror, mirror->store.ops->save(&mirror->store, state));
+    const enum dfs_status rc = mirror->is_dry ? DFS_OK : check(mirror, mirror->store.ops->save(&mirror->store, state));
 
     json_decref(state);
     return rc;
 }
 
-int mirror_drop(struct mirror *mirror, const struct copy *copy)
+enum dfs_status mirror_drop(struct mirror *mirror, const struct copy *copy)
 {
-    const int rc = mirror->is_dry ? 0 : check(mirror, mirror->store.ops->remove(&mirror->store, copy->name));
+    const enum dfs_status rc =
+        mirror->is_dry ? DFS_OK : check(mirror, mirror->store.ops->remove(&mirror->store, copy->name));
 
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     DFS_ASSERT(mirror->copies.at != NULL);
     copies_drop(&mirror->copies, (size_t)(copy - mirror->copies.at));
@@ -65,7 +66,7 @@ static struct dfs_sync_tree tree_of(struct mirror *mirror, const struct copy *co
 /* The work area ---------------------------------------------------------------------------------------------------- */
 
 /* The state first says what the run is about to do there, so that the next one can tell that from somebody's work. */
-static int run_in_work_area(struct mirror *mirror, struct tree_run *run, uint64_t tick)
+static enum dfs_status run_in_work_area(struct mirror *mirror, struct tree_run *run, uint64_t tick)
 {
     struct copies *copies = &mirror->copies;
     const struct copies before = *copies;
@@ -78,8 +79,8 @@ static int run_in_work_area(struct mirror *mirror, struct tree_run *run, uint64_
     run->policy.by_time = before.lacks_origins && !copies->is_mixed;
     if (!is_local(mirror) && !mirror->discards && !before.lacks_origins)
         run->policy.guard = copies->is_mixed ? DFS_GUARD_FILES : DFS_GUARD_ALL;
-    if (mirror_save(mirror) != 0)
-        return dfs_status_exit_code(DFS_IO);
+    if (mirror_save(mirror) != DFS_OK)
+        return DFS_IO;
     (void)json_object_clear(mirror->store.lease.value); /* the state has all that it carried */
     (void)tree_run(run);
     if (run->view.counts[DFS_SYNC_REFUSED] > 0)
@@ -91,10 +92,10 @@ static int run_in_work_area(struct mirror *mirror, struct tree_run *run, uint64_
         *copies = before;
         (void)mirror_save(mirror);
     }
-    return dfs_status_exit_code(run->view.status);
+    return run->view.status;
 }
 
-static int end_work(struct mirror *mirror, const char *name)
+static enum dfs_status end_work(struct mirror *mirror, const char *name)
 {
     struct copies *copies = &mirror->copies;
 
@@ -103,23 +104,22 @@ static int end_work(struct mirror *mirror, const char *name)
     return mirror_save(mirror);
 }
 
-int mirror_reset(struct mirror *mirror, const struct copy *copy)
+enum dfs_status mirror_reset(struct mirror *mirror, const struct copy *copy)
 {
     const struct copy *base = copies_named(&mirror->copies, mirror->copies.tree);
     struct tree_run run = mirror->how;
     char rooms[2][DFS_TREE_PATH_BYTES];
 
     if (is_local(mirror) || mirror->is_dry || copy == NULL || (copy == base && mirror->copies.working == 0))
-        return 0;
+        return DFS_OK;
     run.policy.trees[DFS_SOURCE] = tree_of(mirror, copy, rooms[0]);
     run.policy.trees[DFS_TARGET_BASE] = tree_of(mirror, base, rooms[1]);
     run.policy.revives = run.policy.shares_all = true;
     if (run.policy.trees[DFS_SOURCE].site == DFS_SITE_NONE)
         return check(mirror, DFS_NOT_FOUND);
-    const int rc = run_in_work_area(mirror, &run, RESETTING);
+    const enum dfs_status rc = run_in_work_area(mirror, &run, RESETTING);
 
-    return rc != 0 || run.view.counts[DFS_SYNC_OMITTED] > 0 ? dfs_status_exit_code(DFS_IO)
-                                                            : end_work(mirror, copy->name);
+    return rc != DFS_OK || run.view.counts[DFS_SYNC_OMITTED] > 0 ? DFS_IO : end_work(mirror, copy->name);
 }
 
 /* Publishing ------------------------------------------------------------------------------------------------------- */
@@ -151,7 +151,7 @@ static enum dfs_status choose_name(struct mirror *mirror, const struct tree_snap
 }
 
 /* Somebody may have written to a part of the work area that the run had finished. */
-static int confirm(struct mirror *mirror, struct tree_run run, struct copy *copy)
+static enum dfs_status confirm(struct mirror *mirror, struct tree_run run, struct copy *copy)
 {
     const bool is_open = !is_local(mirror) && !copy->is_incomplete;
     char room[DFS_TREE_PATH_BYTES];
@@ -160,16 +160,16 @@ static int confirm(struct mirror *mirror, struct tree_run run, struct copy *copy
     run.policy.mode = DFS_SYNC_DRY_RUN;
     run.policy.guard = DFS_GUARD_NONE;
     run.is_quiet = true;
-    copy->is_confirmed = !is_open || tree_run(&run) == 0;
+    copy->is_confirmed = !is_open || tree_run(&run) == DFS_OK;
     if (!is_open || tree_run_changes(&run) == 0)
-        return 0;
+        return DFS_OK;
     (void)mirror_drop(mirror, copy);
     return check(mirror,
                  fault_set(DFS_PRECONDITION_FAILED, "another program wrote to the tree during the run; run it again"));
 }
 
 /* The state lists the copy first. If it then does not appear, the next run drops it. */
-static int publish(struct mirror *mirror, const struct tree_snapshot *snapshot, struct tree_run *run)
+static enum dfs_status publish(struct mirror *mirror, const struct tree_snapshot *snapshot, struct tree_run *run)
 {
     struct copy copy = {.cluster = mirror->snapshots.cluster,
                         .tick = snapshot->tick,
@@ -183,29 +183,30 @@ static int publish(struct mirror *mirror, const struct tree_snapshot *snapshot, 
 
     if (replaced != NULL)
         run->policy.trees[DFS_TARGET_BASE] = (struct dfs_sync_tree){.site = DFS_SITE_NONE};
-    if ((replaced != NULL && mirror_drop(mirror, replaced) != 0) ||
-        check(mirror, choose_name(mirror, snapshot, &copy)) != 0)
-        return dfs_status_exit_code(DFS_IO);
+    if ((replaced != NULL && mirror_drop(mirror, replaced) != DFS_OK) ||
+        check(mirror, choose_name(mirror, snapshot, &copy)) != DFS_OK)
+        return DFS_IO;
     const size_t index = copies_add(&mirror->copies, &copy);
 
     if (mirror->is_dry) {
         mirror_print(mirror, "would_copy", copy.name);
-        return 0;
+        return DFS_OK;
     }
-    if (mirror_save(mirror) != 0 ||
-        check(mirror, mirror->store.ops->publish(&mirror->store, copy.name, copy.created_ms)) != 0) {
+    if (mirror_save(mirror) != DFS_OK ||
+        check(mirror, mirror->store.ops->publish(&mirror->store, copy.name, copy.created_ms)) != DFS_OK) {
         copies_drop(&mirror->copies, index);
-        return dfs_status_exit_code(DFS_IO);
+        return DFS_IO;
     }
-    if (confirm(mirror, *run, &mirror->copies.at[index]) != 0 || end_work(mirror, copy.name) != 0)
-        return dfs_status_exit_code(DFS_IO);
+    if (confirm(mirror, *run, &mirror->copies.at[index]) != DFS_OK || end_work(mirror, copy.name) != DFS_OK)
+        return DFS_IO;
     tree_run_print(run, event, copy.name,
                    json_pack("{s:s, s:o}", event, copy.name, "tick", cli_json_number(copy.tick)));
-    return 0;
+    return DFS_OK;
 }
 
 /* A cluster's work area continues from its last copy, unless only a shared snapshot can tell what that has. */
-static const struct copy *choose_base(struct mirror *mirror, const struct tree_snapshot *snapshot, int *ret_rc)
+static const struct copy *choose_base(struct mirror *mirror, const struct tree_snapshot *snapshot,
+                                      enum dfs_status *ret_rc)
 {
     const struct copies *copies = &mirror->copies;
     const struct copy *shared = copies_nearest(copies, &mirror->snapshots, snapshot->tick);
@@ -230,17 +231,17 @@ static void count_changes(struct tree_run *run)
         (struct dfs_sync_policy){{trees[DFS_SOURCE], trees[DFS_TARGET]}, .mode = DFS_SYNC_DRY_RUN, .removes = true};
     diff.policy.staging = trees[DFS_TARGET].site == DFS_SITE_LOCAL ? run->policy.staging : NULL;
     diff.is_quiet = true;
-    if (trees[DFS_TARGET].site != DFS_SITE_NONE && tree_run(&diff) == 0)
+    if (trees[DFS_TARGET].site != DFS_SITE_NONE && tree_run(&diff) == DFS_OK)
         memcpy(run->view.counts, diff.view.counts, DFS_SYNC_MOVED * sizeof *run->view.counts);
 }
 
-int mirror_copy(struct mirror *mirror, const struct tree_snapshot *snapshot)
+enum dfs_status mirror_copy(struct mirror *mirror, const struct tree_snapshot *snapshot)
 {
     static char rooms[DONORS_MAX + 1][DFS_TREE_PATH_BYTES];
     struct dfs_sync_tree donors[DONORS_MAX];
     struct tree_run run = mirror->how;
     struct dfs_sync_policy *policy = &run.policy;
-    int rc = 0;
+    enum dfs_status rc = DFS_OK;
     const struct copy *base = choose_base(mirror, snapshot, &rc);
     const struct tree_snapshot *shared =
         base != NULL && !base->is_incomplete ? copy_original(base, &mirror->snapshots) : NULL;
@@ -256,17 +257,17 @@ int mirror_copy(struct mirror *mirror, const struct tree_snapshot *snapshot)
     policy->copies = donors;
     for (size_t i = mirror->copies.count; i-- > 0 && policy->copies_count < DONORS_MAX; policy->copies_count++)
         donors[policy->copies_count] = tree_of(mirror, &mirror->copies.at[i], rooms[policy->copies_count]);
-    if (rc == 0 && (!mirror->is_dry || (!is_local(mirror) && snapshot == mirror_newest(mirror))))
+    if (rc == DFS_OK && (!mirror->is_dry || (!is_local(mirror) && snapshot == mirror_newest(mirror))))
         rc = run_in_work_area(mirror, &run, snapshot->tick);
     mirror->may_skip = run.view.status == DFS_NO_SPACE || run.view.status == DFS_NOT_FOUND;
-    if (rc == 0 && !mirror->is_dry)
+    if (rc == DFS_OK && !mirror->is_dry)
         count_changes(&run);
-    if (rc == 0)
+    if (rc == DFS_OK)
         rc = publish(mirror, snapshot, &run);
-    if ((rc != 0 && run.view.status != DFS_REFUSED) || run.view.counts[DFS_SYNC_OMITTED] > 0)
+    if ((rc != DFS_OK && run.view.status != DFS_REFUSED) || run.view.counts[DFS_SYNC_OMITTED] > 0)
         (void)fprintf(
             stderr, "dfs: mirror: the copy of \"%s\" is incomplete; %s\n", dfs_quote_text(snapshot->name).text,
-            rc != 0 ? "run the command again to continue" : "it lacks the entries above, or has older versions");
+            rc != DFS_OK ? "run the command again to continue" : "it lacks the entries above, or has older versions");
     return rc;
 }
 
@@ -305,8 +306,8 @@ static void report_difference(struct tree_run *run, const struct dfs_sync_report
                   how);
 }
 
-int mirror_verify(struct mirror *mirror, const struct tree_snapshot *snapshot, struct dfs_sync_tree copy,
-                  const char *name)
+enum dfs_status mirror_verify(struct mirror *mirror, const struct tree_snapshot *snapshot, struct dfs_sync_tree copy,
+                              const char *name)
 {
     struct tree_run run = mirror->how;
     struct verdict verdict = {.is_strict = mirror->is_strict};
@@ -316,19 +317,19 @@ int mirror_verify(struct mirror *mirror, const struct tree_snapshot *snapshot, s
     run.policy.mode = DFS_SYNC_VERIFY;
     run.report = report_difference;
     run.ctx = &verdict;
-    const int rc = tree_run(&run);
+    const enum dfs_status rc = tree_run(&run);
     const bool differs = verdict.differences > 0;
 
     if (verdict.tolerated > 0)
         (void)fprintf(stderr, "dfs: mirror: warning: the attributes of %llu entr%s differ; --strict lists them\n",
                       (unsigned long long)verdict.tolerated, verdict.tolerated == 1 ? "y" : "ies");
-    if (rc == 0 && differs && mirror->is_strict && is_local(mirror) && geteuid() != 0)
+    if (rc == DFS_OK && differs && mirror->is_strict && is_local(mirror) && geteuid() != 0)
         (void)fprintf(stderr, "dfs: mirror: the copy \"%s\" differs; note that only root can copy owners\n",
                       dfs_quote_text(name).text);
-    else if (rc == 0 && differs)
+    else if (rc == DFS_OK && differs)
         (void)fprintf(stderr, "dfs: mirror: the copy \"%s\" is damaged; docs/mirror.md explains how to replace it\n",
                       dfs_quote_text(name).text);
-    else if (rc == 0)
+    else if (rc == DFS_OK)
         mirror_print(mirror, "verified", name);
-    return rc != 0 ? rc : differs;
+    return rc != DFS_OK ? rc : cli_answer(!differs);
 }

@@ -2,7 +2,7 @@
 
 #include "core/wire/snapshot.h"
 
-int subject_run(struct subject *subject, int argc, char **argv)
+enum dfs_status subject_run(struct subject *subject, int argc, char **argv)
 {
     static const struct dfs_option list[] = {
         {"dry-run", 0, NULL, "list what would be added (+), modified (M), removed (-) or renamed (R)"}, CLI_OPTIONS};
@@ -19,18 +19,19 @@ int subject_run(struct subject *subject, int argc, char **argv)
     while ((at = cli_options_next(cli, argc, argv)) >= 0)
         run.lists = true;
     if (at == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
+        return DFS_BAD_USAGE;
     while (least < 3 && subject->arguments[least] != NULL)
         least++;
     const int given = cli->options.arguments_count;
-    int rc = cli_check_arguments(cli, least, subject->arguments_max, subject->arguments[given < least ? given : 0]);
+    enum dfs_status rc =
+        cli_check_arguments(cli, least, subject->arguments_max, subject->arguments[given < least ? given : 0]);
 
-    if (rc < 0)
+    if (rc == DFS_OK)
         rc = cli_take_folder(cli, cli->options.arguments[0], subject->directory);
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     rc = cli_session_open(&session, cli, true, subject->verb);
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     run.json = cli->json;
     rc = tree_snapshots_ever(&run.remote, subject->directory, &subject->snapshots) == DFS_OK
@@ -60,7 +61,7 @@ bool subject_open(const struct subject *subject, const char *name, struct dfs_sy
     if (snapshot == NULL)
         (void)fault_set(DFS_NOT_FOUND, "there is no snapshot \"%s\" of this directory; see dfs snapshot list", name);
     return (snapshot != NULL && check_hidden(&subject->snapshots, snapshot) == DFS_OK) ||
-           fault_report(subject->verb, subject->directory) == 0;
+           fault_report(subject->verb, subject->directory) == DFS_OK;
 }
 
 bool subject_check_path(const struct remote *remote, const char *path)
@@ -77,5 +78,5 @@ bool subject_check_path(const struct remote *remote, const char *path)
     const enum dfs_status status = check_hidden(&list, tree_snapshot_named(&list, strsep(&name, "/")));
 
     tree_snapshots_close(&list);
-    return status == DFS_OK || fault_report("COPY", path) == 0;
+    return status == DFS_OK || fault_report("COPY", path) == DFS_OK;
 }

@@ -12,7 +12,7 @@ struct subject {
     const char *arguments[3]; /* what each required one is called, from DIR on */
     int arguments_max;
     /* Gets a run that compares the live directory with itself, and returns the exit code. */
-    int (*run)(struct subject *subject, struct tree_run *run);
+    enum dfs_status (*run)(struct subject *subject, struct tree_run *run);
     bool has_dry_run; /* that option sets run->lists */
 
     struct cli_options cli;
@@ -22,7 +22,7 @@ struct subject {
 };
 
 /* Returns the exit code. */
-int subject_run(struct subject *subject, int argc, char **argv);
+enum dfs_status subject_run(struct subject *subject, int argc, char **argv);
 
 /* Both print why they fail: the snapshot of this name, or the one that the path leads into, hides a protected one. */
 [[nodiscard]] bool subject_open(const struct subject *subject, const char *name, struct dfs_sync_tree *ret_tree);

@@ -34,7 +34,7 @@ const char *fault_words(void)
     return last.words;
 }
 
-int fault_report(const char *verb, const char *path)
+enum dfs_status fault_report(const char *verb, const char *path)
 {
     char what[2 * DFS_PATH_BYTES_MAX];
 

@@ -260,7 +260,7 @@ static bool tend(struct host *host)
         status = manifest_sync(&host->local);
         host->syncs_at = now + dfs_max(DFS_SECONDS, 5 * (dfs_real_mono() - now));
     }
-    return status == DFS_OK || fault_report(host->run->verb, host->run->shown) == 0;
+    return status == DFS_OK || fault_report(host->run->verb, host->run->shown) == DFS_OK;
 }
 
 static bool loop(struct host *host)
@@ -312,7 +312,7 @@ static void choose_holder(struct dfs_sync_policy *policy)
         dfs_os_random(&policy->holder, sizeof policy->holder);
 }
 
-int tree_run(struct tree_run *run)
+enum dfs_status tree_run(struct tree_run *run)
 {
     const struct dfs_sync_view *view = &run->view;
     const bool is_written = run->policy.trees[DFS_TARGET].site == DFS_SITE_LOCAL && run->policy.mode == DFS_SYNC_COPY;
@@ -351,11 +351,11 @@ int tree_run(struct tree_run *run)
         (void)fputs("dfs: warning: because of these failures, what the source lacks was not removed\n", stderr);
     if (is_in_bucket) {
         run->versioned++;
-        return dfs_status_exit_code(view->status);
+        return view->status;
     }
     if (view->status != DFS_OK && is_good && fault_set(view->status, "%s", view->words) != DFS_OK && !run->is_quiet)
         return fault_report(run->verb, run->shown);
-    return view->status != DFS_OK || view->counts[DFS_SYNC_OMITTED] > 0 ? dfs_status_exit_code(DFS_IO) : 0;
+    return view->status != DFS_OK || view->counts[DFS_SYNC_OMITTED] > 0 ? DFS_IO : DFS_OK;
 }
 
 struct dfs_result tree_result(const struct dfs_w_item *item, uint8_t replicas)

@@ -33,7 +33,7 @@ struct tree_run {
 };
 
 /* Prints the progress, warnings and failures. Returns the exit code, which is 0 if nothing was omitted. */
-int tree_run(struct tree_run *run);
+enum dfs_status tree_run(struct tree_run *run);
 
 struct dfs_result tree_result(const struct dfs_w_item *item, uint8_t replicas); /* as that of a single transfer */
 /* Whether versioned buckets are the only reason why the run is incomplete, so that repeating it cannot help. */

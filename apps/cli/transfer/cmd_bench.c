@@ -76,7 +76,7 @@ static enum dfs_status check_pattern(void *ctx, uint64_t offset, const uint8_t *
     return DFS_OK;
 }
 
-static int start_put(struct cli_session *session, struct transfer_job *job, void *ctx)
+static enum dfs_status start_put(struct cli_session *session, struct transfer_job *job, void *ctx)
 {
     static const struct dfs_local_source_ops ops = {.read = read_pattern};
     const struct bench *bench = ctx;
@@ -85,16 +85,16 @@ static int start_put(struct cli_session *session, struct transfer_job *job, void
     (void)snprintf(job->what, sizeof job->what, "PUT %s", job->file->path);
     job->job.id = lib_start_put_source(session->dfs, &ops, ctx, bench->file_bytes, job->file->path, &how, cli_job_done,
                                        &job->job);
-    return 0;
+    return DFS_OK;
 }
 
-static int start_get(struct cli_session *session, struct transfer_job *job, void *ctx)
+static enum dfs_status start_get(struct cli_session *session, struct transfer_job *job, void *ctx)
 {
     static const struct dfs_local_sink_ops ops = {.write = check_pattern};
 
     (void)snprintf(job->what, sizeof job->what, "GET %s", job->file->path);
     job->job.id = lib_start_get_sink(session->dfs, job->file->path, &ops, ctx, NULL, cli_job_done, &job->job);
-    return 0;
+    return DFS_OK;
 }
 
 static void file_done(const struct transfer_job *job, uint64_t ms, void *ctx)
@@ -107,23 +107,23 @@ static void file_done(const struct transfer_job *job, uint64_t ms, void *ctx)
 
 /* The command ------------------------------------------------------------------------------------------------------------ */
 
-static int take_option(struct bench *bench, struct cli_options *cli, int at)
+static enum dfs_status take_option(struct bench *bench, struct cli_options *cli, int at)
 {
     struct dfs_why why;
     int word = 0;
-    int rc;
+    enum dfs_status rc;
 
     switch (at) {
     case BENCH_SIZE:
         if (dfs_size_parse(cli->options.value, &bench->size, &why) != DFS_OK)
             return cli_bad_usage(cli, "--size: %s", why.text);
-        return bench->size >= 1 ? -1 : cli_bad_usage(cli, "--size: must be at least 1B");
+        return bench->size >= 1 ? DFS_OK : cli_bad_usage(cli, "--size: must be at least 1B");
     case BENCH_FILES:
         if (dfs_count_parse(cli->options.value, &bench->files, &why) != DFS_OK)
             return cli_bad_usage(cli, "--files: %s", why.text);
         if (bench->files < 1 || bench->files > FILES_MAX)
             return cli_bad_usage(cli, "--files: must be from 1 to %d", FILES_MAX);
-        return -1;
+        return DFS_OK;
     case BENCH_DURABILITY:
         rc = cli_read_word(cli, "durability", "sync|async", &word);
         bench->durability = word == 1 ? DFS_DURABILITY_ASYNC : DFS_DURABILITY_SYNC;
@@ -137,7 +137,7 @@ struct lap {
     uint64_t ms; /* at least 1 */
     uint64_t p50_us;
     uint64_t p99_us;
-    int rc;
+    enum dfs_status rc;
 };
 
 static int compare(const void *a, const void *b)
@@ -196,17 +196,17 @@ static void print_lap(const char *name, const struct bench *bench, const struct 
                  (double)lap->p99_us / 1000);
 }
 
-static int measure(struct cli_session *session, const struct cli_options *cli, struct transfer *transfer,
-                   struct bench *bench)
+static enum dfs_status measure(struct cli_session *session, const struct cli_options *cli, struct transfer *transfer,
+                               struct bench *bench)
 {
     const struct lap put = run_lap(session, transfer, start_put, bench);
     struct lap get = {.ms = 1, .rc = put.rc};
     char size[CLI_SIZE_BYTES];
 
-    if (put.rc == 0)
+    if (put.rc == DFS_OK)
         get = run_lap(session, transfer, start_get, bench);
     remove_files(session, transfer);
-    if (get.rc != 0)
+    if (get.rc != DFS_OK)
         return get.rc;
     if (atomic_load(&bench->differs))
         return cli_fail("bench", DFS_BLOCK_CORRUPT, "the data that was read differs from the data that was written");
@@ -214,16 +214,16 @@ static int measure(struct cli_session *session, const struct cli_options *cli, s
         cli_print_json(json_pack(
             "{s:o, s:o, s:o, s:o}", "size", cli_json_number(bench->file_bytes * (uint64_t)bench->files), "files",
             cli_json_number((uint64_t)bench->files), "put", lap_json(bench, &put), "get", lap_json(bench, &get)));
-        return 0;
+        return DFS_OK;
     }
     (void)printf("%lld file%s, %s each\n", (long long)bench->files, cli_plural((uint64_t)bench->files),
                  cli_size(bench->file_bytes, size));
     print_lap("PUT", bench, &put);
     print_lap("GET", bench, &get);
-    return 0;
+    return DFS_OK;
 }
 
-int cli_bench(int argc, char **argv)
+enum dfs_status cli_bench(int argc, char **argv)
 {
     struct bench bench = {.size = SIZE_DEFAULT, .files = FILES_DEFAULT};
     struct transfer transfer = {0};
@@ -231,23 +231,23 @@ int cli_bench(int argc, char **argv)
     struct cli_options cli;
     uint32_t random = 0;
     int at;
-    int rc;
+    enum dfs_status rc;
 
     cli_options_init(&cli, "bench", bench_list, sizeof bench_list / sizeof bench_list[0]);
     while ((at = cli_options_next(&cli, argc, argv)) >= 0) {
         rc = take_option(&bench, &cli, at);
-        if (rc >= 0)
+        if (rc != DFS_OK)
             return rc;
     }
     if (at == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
+        return DFS_BAD_USAGE;
     rc = cli_check_arguments(&cli, 0, 0, "nothing");
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     if (bench.size > INT64_MAX / bench.files)
         return cli_bad_usage(&cli, "the total size (--size times --files) is too large");
     rc = cli_session_open(&session, &cli, true, "bench");
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     bench.file_bytes = (uint64_t)bench.size;
     bench.pattern = dfs_alloc(PATTERN_BYTES);

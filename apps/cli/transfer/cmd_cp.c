@@ -36,10 +36,10 @@ struct cp {
     struct transfer directories;
 };
 
-static int take_option(struct cp *cp, int at)
+static enum dfs_status take_option(struct cp *cp, int at)
 {
     int word = 0;
-    int rc = -1;
+    enum dfs_status rc = DFS_OK;
 
     if (at == CP_RECURSIVE) {
         cp->is_recursive = true;
@@ -60,30 +60,30 @@ static int take_option(struct cp *cp, int at)
     return rc;
 }
 
-static int refuse_directory(const struct cp *cp, const char *path)
+static enum dfs_status refuse_directory(const struct cp *cp, const char *path)
 {
     return cli_bad_usage(&cp->cli, "\"%s\" ends in a slash; name a file, or copy a directory with -r",
                          dfs_quote_text(path).text);
 }
 
 /* `target` ends in '/' if the copy goes into that directory. Returns -1, or the exit code. */
-static int add_file(struct cp *cp, const char *typed, const char *target)
+static enum dfs_status add_file(struct cp *cp, const char *typed, const char *target)
 {
     char to_path[PATHS_TARGET_BYTES];
     const char *path;
 
     if (typed[0] != '\0' && typed[strlen(typed) - 1] == '/')
         return refuse_directory(cp, typed);
-    int rc = cli_take_path(&cp->cli, typed, &path);
+    enum dfs_status rc = cli_take_path(&cp->cli, typed, &path);
 
-    if (rc < 0)
+    if (rc == DFS_OK)
         rc = paths_target(&cp->cli, target, path, to_path);
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     if (strcmp(path, to_path) == 0)
         return cli_bad_usage(&cp->cli, "\"%s\" is both the source and the target", dfs_quote_text(path).text);
     (void)transfer_add(&cp->transfer, path, to_path, DFS_SIZE_UNKNOWN);
-    return -1;
+    return DFS_OK;
 }
 
 static bool is_out_of_reach(enum dfs_status status)
@@ -92,7 +92,7 @@ static bool is_out_of_reach(enum dfs_status status)
 }
 
 /* As add_file, for what may be a directory. With "DIR/.", its contents go into the target itself, as with cp. */
-static int add_any(struct cp *cp, struct cli_session *session, char *typed, const char *target)
+static enum dfs_status add_any(struct cp *cp, struct cli_session *session, char *typed, const char *target)
 {
     const size_t bytes = strlen(typed);
     const bool is_contents = bytes >= 2 && strcmp(typed + bytes - 2, "/.") == 0;
@@ -101,9 +101,9 @@ static int add_any(struct cp *cp, struct cli_session *session, char *typed, cons
 
     if (is_contents)
         typed[bytes - 1] = '\0';
-    int rc = bytes > 0 ? cli_take_folder(&cp->cli, typed, path) : add_file(cp, typed, target);
+    enum dfs_status rc = bytes > 0 ? cli_take_folder(&cp->cli, typed, path) : add_file(cp, typed, target);
 
-    if (rc >= 0 || bytes == 0)
+    if (rc != DFS_OK || bytes == 0)
         return rc;
     const struct dfs_fault found = cli_session_find_folder(session, path);
 
@@ -114,7 +114,7 @@ static int add_any(struct cp *cp, struct cli_session *session, char *typed, cons
         return add_file(cp, typed, target);
     rc = is_contents || path[0] == '\0' ? cli_take_folder(&cp->cli, target, to_path)
                                         : paths_target(&cp->cli, target, path, to_path);
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     if (dfs_tree_contains(path, to_path))
         return cli_bad_usage(&cp->cli, "cannot copy \"/%s\" into itself; choose a target outside it",
@@ -127,7 +127,7 @@ static int add_any(struct cp *cp, struct cli_session *session, char *typed, cons
                              "the source is an incomplete copy of a mirror; omit --exact, and use a new target");
     transfer_add(&cp->directories, path, to_path, 0)->is_nested =
         !is_contents && path[0] != '\0' && dfs_tree_is_directory(target);
-    return -1;
+    return DFS_OK;
 }
 
 /* Moves the files that have extended attributes to the directories, which the tree engine copies. */
@@ -156,15 +156,15 @@ static bool is_only_a_file(struct cli_session *session, const char *path)
 }
 
 /* Names the targets as cp does. Returns -1, or the exit code. */
-static int collect(struct cp *cp, struct cli_session *session)
+static enum dfs_status collect(struct cp *cp, struct cli_session *session)
 {
     const int sources = cp->cli.options.arguments_count - 1;
     const char *typed = cp->cli.options.arguments[sources];
     char folder[DFS_PATH_BYTES_MAX + 1];
     char target[DFS_PATH_BYTES_MAX + 2];
-    int rc = cli_take_folder(&cp->cli, typed, folder);
+    enum dfs_status rc = cli_take_folder(&cp->cli, typed, folder);
 
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     if (typed[0] == '\0')
         return cli_bad_usage(&cp->cli, "the target is empty; use / for the top directory");
@@ -175,12 +175,12 @@ static int collect(struct cp *cp, struct cli_session *session)
     if (is_out_of_reach(found.status))
         return cli_fail("COPY", found.status, found.words);
     (void)snprintf(target, sizeof target, "%s%s", folder, found.status == DFS_OK ? "/" : "");
-    for (int i = 0; i < sources && rc < 0; i++)
+    for (int i = 0; i < sources && rc == DFS_OK; i++)
         rc = cp->is_recursive ? add_any(cp, session, cp->cli.options.arguments[i], target)
                               : add_file(cp, cp->cli.options.arguments[i], target);
-    if (rc < 0 && (sources > 1 || cp->directories.count > 0) && is_only_a_file(session, folder))
+    if (rc == DFS_OK && (sources > 1 || cp->directories.count > 0) && is_only_a_file(session, folder))
         return cli_bad_usage(&cp->cli, "the target \"%s\" is a file; name a directory", dfs_quote_text(folder).text);
-    return rc < 0 ? transfer_check_names(&cp->cli, &cp->transfer, false) : rc;
+    return rc == DFS_OK ? transfer_check_names(&cp->cli, &cp->transfer, false) : rc;
 }
 
 static void on_folder(void *ctx, struct dfs_result *result)
@@ -207,7 +207,7 @@ static void on_copied(void *ctx, struct dfs_result *result)
         cli_job_done(ctx, result);
 }
 
-static int start_file(struct cli_session *session, struct transfer_job *job, void *ctx)
+static enum dfs_status start_file(struct cli_session *session, struct transfer_job *job, void *ctx)
 {
     const struct cp *cp = ctx;
 
@@ -215,7 +215,7 @@ static int start_file(struct cli_session *session, struct transfer_job *job, voi
     job->dfs = session->dfs;
     job->job.id =
         dfs_start_copy(job->dfs, job->file->local, job->file->path, cp->flags, &cp->how, on_copied, &job->job);
-    return 0;
+    return DFS_OK;
 }
 
 static void print_file(const struct cp *cp, const char *source, const char *target, const struct dfs_result *result,
@@ -246,7 +246,7 @@ static void keep_report(struct tree_run *run, const struct dfs_sync_report *repo
 }
 
 /* With -r, a file that is named itself keeps as much as one in a directory. Returns the exit code. */
-static int copy_tree(const struct cp *cp, struct cli_session *session, const struct transfer_file *tree)
+static enum dfs_status copy_tree(const struct cp *cp, struct cli_session *session, const struct transfer_file *tree)
 {
     struct dfs_sync_report last = {.path = NULL};
     struct tree_run run = {
@@ -267,73 +267,72 @@ static int copy_tree(const struct cp *cp, struct cli_session *session, const str
         .is_forced = cp->is_forced,
         .report = tree->bytes != 0 ? keep_report : NULL,
         .ctx = &last};
-    const int rc = subject_check_path(&run.remote, tree->local) ? tree_run(&run) : dfs_status_exit_code(DFS_EXISTS);
+    const enum dfs_status rc = subject_check_path(&run.remote, tree->local) ? tree_run(&run) : DFS_EXISTS;
     const unsigned long long entries = run.view.seen - 1;
     struct dfs_result result = tree_result(&last.stored, 0);
     char shown[CLI_SHOWN_BYTES];
     char size[CLI_SIZE_BYTES];
 
     result.copied_bytes = run.view.transferred_bytes;
-    if (rc != 0 && tree_run_changes(&run) > 0 && !tree_run_lacks_only_buckets(&run))
+    if (rc != DFS_OK && tree_run_changes(&run) > 0 && !tree_run_lacks_only_buckets(&run))
         (void)fprintf(stderr, "dfs: cp: the copy is incomplete; to finish it, copy \"%s/.\" to \"%s\"\n",
                       dfs_quote_text(tree->local).text, dfs_quote_text(tree->path).text);
-    else if (rc == 0 && run.policy.is_file)
+    else if (rc == DFS_OK && run.policy.is_file)
         print_file(cp, tree->local, tree->path, &result, last.took_ns / DFS_MILLISECONDS);
-    else if (rc == 0 && run.json)
+    else if (rc == DFS_OK && run.json)
         cli_print_json_line(json_pack("{s:s, s:s, s:o, s:o}", "path", tree->path, "source", tree->local, "entries",
                                       cli_json_number(entries), "transferred", cli_json_number(result.copied_bytes)));
-    else if (rc == 0)
+    else if (rc == DFS_OK)
         (void)printf("%s/  %llu entr%s, %s transferred\n", cli_shown(tree->path, shown), entries,
                      entries == 1 ? "y" : "ies", cli_size(result.copied_bytes, size));
     return rc;
 }
 
-static int copy_all(struct cp *cp, struct cli_session *session)
+static enum dfs_status copy_all(struct cp *cp, struct cli_session *session)
 {
-    int worst = transfer_run(session, &cp->transfer, start_file, file_done, cp, !cp->cli.json);
+    enum dfs_status worst = transfer_run(session, &cp->transfer, start_file, file_done, cp, !cp->cli.json);
 
     beside_check(session, &cp->transfer);
     beside_check_parent(session, &cp->transfer);
     transfer_say_missing(&cp->transfer, "cp", "copied", NULL, 0);
     for (size_t i = 0; i < cp->directories.count; i++) {
-        const int rc =
-            session->cancelled ? dfs_status_exit_code(DFS_ABORTED) : copy_tree(cp, session, &cp->directories.files[i]);
+        const enum dfs_status rc = session->cancelled ? DFS_ABORTED : copy_tree(cp, session, &cp->directories.files[i]);
 
-        worst = rc > worst ? rc : worst;
+        worst = cli_worse(worst, rc);
     }
     return worst;
 }
 
-int cli_cp(int argc, char **argv)
+enum dfs_status cli_cp(int argc, char **argv)
 {
     struct cp cp = {.how = {.size = sizeof cp.how}};
     struct cli_session session;
     int at;
-    int rc;
+    enum dfs_status rc;
 
     cli_options_init(&cp.cli, "cp", cp_list, sizeof cp_list / sizeof cp_list[0]);
     while ((at = cli_options_next(&cp.cli, argc, argv)) >= 0) {
         rc = take_option(&cp, at);
-        if (rc >= 0)
+        if (rc != DFS_OK)
             return rc;
     }
     if (at == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
+        return DFS_BAD_USAGE;
     rc = cli_check_arguments(&cp.cli, 2, INT32_MAX,
                              cp.cli.options.arguments_count == 0 ? "argument SOURCE" : "argument TARGET");
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     if (cp.is_exact && (!cp.is_recursive || cp.how.if_absent || cp.cli.options.arguments_count > 2))
         return cli_bad_usage(&cp.cli, "--exact needs -r and a single source, and cannot be used with --if-absent");
     if (cp.is_forced && !cp.is_recursive)
         return cli_bad_usage(&cp.cli, "--force needs -r");
     rc = cli_session_open(&session, &cp.cli, true, "COPY");
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     rc = collect(&cp, &session);
-    if (rc < 0 && cp.is_recursive)
+    if (rc == DFS_OK && cp.is_recursive)
         find_xattrs(&cp, &session);
-    if (rc < 0)
+    if (rc == DFS_OK)
         rc = copy_all(&cp, &session);
     cli_session_close(&session);
     transfer_close(&cp.transfer);

@@ -46,7 +46,7 @@ struct get {
     bool json;
 };
 
-static int take_range(struct get *get, const struct cli_options *cli)
+static enum dfs_status take_range(struct get *get, const struct cli_options *cli)
 {
     const char *value = cli->options.value;
     const char *dash = strchr(value, '-');
@@ -60,7 +60,7 @@ static int take_range(struct get *get, const struct cli_options *cli)
             (dash[1] == '\0' || (dfs_count_parse(dash + 1, &b, NULL) == DFS_OK && b >= a))) {
             get->how.offset = (uint64_t)a;
             get->how.length = dash[1] == '\0' ? 0 : (uint64_t)b - (uint64_t)a + 1;
-            return -1;
+            return DFS_OK;
         }
     }
     return cli_bad_usage(
@@ -68,12 +68,12 @@ static int take_range(struct get *get, const struct cli_options *cli)
         dfs_quote_text(value).text);
 }
 
-static int take_option(struct get *get, struct cli_options *cli, int at)
+static enum dfs_status take_option(struct get *get, struct cli_options *cli, int at)
 {
     switch (at) {
     case GET_RECURSIVE:
         get->recursive = true;
-        return -1;
+        return DFS_OK;
     case GET_RANGE:
         get->has_range = true;
         return take_range(get, cli);
@@ -81,12 +81,12 @@ static int take_option(struct get *get, struct cli_options *cli, int at)
         return cli_read_version(cli, "version", &get->how.version);
     case GET_PREFER:
         get->prefer = cli->options.value;
-        return -1;
+        return DFS_OK;
     case GET_PARALLEL:
         return cli_read_parallel(cli);
     default:
         get->how.sync |= at == GET_SYNC;
-        return at >= GET_TREE ? tree_options_take(cli, &get->tree, at - GET_TREE) : -1;
+        return at >= GET_TREE ? tree_options_take(cli, &get->tree, at - GET_TREE) : DFS_OK;
     }
 }
 
@@ -136,7 +136,7 @@ static void source_looked(void *ctx, struct dfs_result *result)
         download(transfer_job_of(ctx));
 }
 
-static int start_file(struct cli_session *session, struct transfer_job *job, void *ctx)
+static enum dfs_status start_file(struct cli_session *session, struct transfer_job *job, void *ctx)
 {
     const struct get *get = ctx;
     const struct transfer_file *file = job->file;
@@ -148,7 +148,7 @@ static int start_file(struct cli_session *session, struct transfer_job *job, voi
         job->job.id = dfs_start_stat(job->dfs, file->path, 0, source_looked, &job->job);
     else
         download(job);
-    return 0;
+    return DFS_OK;
 }
 
 static void print_file(const struct get *get, const char *path, const char *local, const struct dfs_result *result,
@@ -181,7 +181,7 @@ static void file_done(const struct transfer_job *job, uint64_t ms, void *ctx)
 }
 
 /* -1, or the exit code. */
-static int collect(const struct cli_options *cli, struct transfer *transfer)
+static enum dfs_status collect(const struct cli_options *cli, struct transfer *transfer)
 {
     const int paths = cli->options.arguments_count - 1;
     const char *local = cli->options.arguments[paths];
@@ -195,11 +195,11 @@ static int collect(const struct cli_options *cli, struct transfer *transfer)
                              dfs_quote_text(is_output ? cli->options.arguments[1] : local).text);
     for (int i = 0; i < paths; i++) {
         const char *path;
-        const int bad = cli_take_path(cli, cli->options.arguments[i], &path);
-        char *base = bad < 0 ? dfs_path_base(path) : NULL;
-        char *target = is_below && bad < 0 ? dfs_path_join(local, dfs_path_unescape(base)) : NULL;
+        const enum dfs_status bad = cli_take_path(cli, cli->options.arguments[i], &path);
+        char *base = bad == DFS_OK ? dfs_path_base(path) : NULL;
+        char *target = is_below && bad == DFS_OK ? dfs_path_join(local, dfs_path_unescape(base)) : NULL;
 
-        if (bad >= 0)
+        if (bad != DFS_OK)
             return bad;
 
         transfer_add(transfer, target != NULL ? target : local, path, DFS_SIZE_UNKNOWN);
@@ -210,18 +210,18 @@ static int collect(const struct cli_options *cli, struct transfer *transfer)
 }
 
 /* Carries out --sync for a file that the caller has opened. Pipes and terminals cannot be synced, and need not be. */
-static int sync_descriptor(const char *what, const char *local)
+static enum dfs_status sync_descriptor(const char *what, const char *local)
 {
     const int descriptor = descriptor_of(local);
 
     if (descriptor < 0 || fsync(descriptor) == 0 || errno == EINVAL || errno == ENOTSUP)
-        return 0;
+        return DFS_OK;
     return cli_fail(what, DFS_IO, strerror(errno));
 }
 
 /* dfs get ---------------------------------------------------------------------------------------------------------- */
 
-static int get_files(struct get *get, const struct cli_options *cli)
+static enum dfs_status get_files(struct get *get, const struct cli_options *cli)
 {
     static const struct transfer_words words[] = {{DFS_IS_A_FOLDER, "is a directory; use -r to download it"},
                                                   {DFS_OK, NULL}};
@@ -229,21 +229,21 @@ static int get_files(struct get *get, const struct cli_options *cli)
     struct transfer transfer = {.words = words};
     struct cli_session session;
     char what[TRANSFER_WHAT_BYTES];
-    int rc = collect(cli, &transfer);
+    enum dfs_status rc = collect(cli, &transfer);
 
-    if (rc < 0) {
+    if (rc == DFS_OK) {
         DFS_ASSERT(transfer.files != NULL);
         (void)snprintf(what, sizeof what, "GET %s", transfer.files[0].path);
         rc = cli_session_open(&session, cli, true, what);
-        if (rc == 0) {
+        if (rc == DFS_OK) {
             if (get->prefer != NULL)
                 rc = cli_server_find_running(&session, what, get->prefer, &session.dfs->prefer);
             /* A user who names only the directory may not know which files it has. */
-            if (rc == 0 && (get->tree.given & 1u << TREE_FORCE) == 0 && dfs_directory_exists(local))
+            if (rc == DFS_OK && (get->tree.given & 1u << TREE_FORCE) == 0 && dfs_directory_exists(local))
                 rc = overwrites_check_get(&session, &transfer, local);
-            if (rc == 0)
+            if (rc == DFS_OK)
                 rc = transfer_run(&session, &transfer, start_file, file_done, get, !cli->json);
-            if (rc == 0 && get->how.sync)
+            if (rc == DFS_OK && get->how.sync)
                 rc = sync_descriptor(what, transfer.files[0].local);
             cli_session_close(&session);
         }
@@ -272,7 +272,8 @@ static void entry_done(struct tree_run *run, const struct dfs_sync_report *repor
                report->took_ns / DFS_MILLISECONDS);
 }
 
-static int write_tree(struct get *get, struct cli_session *session, const char *path, const char *local, bool is_file)
+static enum dfs_status write_tree(struct get *get, struct cli_session *session, const char *path, const char *local,
+                                  bool is_file)
 {
     struct tree_run run = {{{{DFS_SITE_FIRST, .path = path}, {DFS_SITE_LOCAL, .path = local}}, .is_file = is_file},
                            {session, NULL},
@@ -282,8 +283,7 @@ static int write_tree(struct get *get, struct cli_session *session, const char *
                            .syncs = get->how.sync,
                            .report = entry_done,
                            .ctx = get};
-    int rc = subject_check_path(&run.remote, path) ? tree_options_run(&run, &get->tree, "")
-                                                   : dfs_status_exit_code(DFS_EXISTS);
+    enum dfs_status rc = subject_check_path(&run.remote, path) ? tree_options_run(&run, &get->tree, "") : DFS_EXISTS;
     const int fd = run.syncs && run.view.has_changed ? open(local, O_RDONLY | O_CLOEXEC) : -1;
 
     if (run.syncs && run.view.has_changed && syncfs(fd) != 0) /* for the names */
@@ -295,7 +295,7 @@ static int write_tree(struct get *get, struct cli_session *session, const char *
     return rc;
 }
 
-static int check_folder(const struct get *get, const struct cli_options *cli)
+static enum dfs_status check_folder(const struct get *get, const struct cli_options *cli)
 {
     const char *local = cli->options.arguments[1];
 
@@ -311,60 +311,64 @@ static int check_folder(const struct get *get, const struct cli_options *cli)
             dfs_quote_text(local).text);
     if (descriptor_of(local) >= 0 || (dfs_file_exists(local) && !dfs_directory_exists(local)))
         return cli_bad_usage(cli, "target \"%s\" must be a directory when -r is used", dfs_quote_text(local).text);
-    return -1;
+    return DFS_OK;
 }
 
 /* Writes everything below a folder of the cluster. A path without a folder may be a file. */
-static int get_folder(struct get *get, const struct cli_options *cli)
+static enum dfs_status get_folder(struct get *get, const struct cli_options *cli)
 {
     char folder[DFS_PATH_BYTES_MAX + 1];
     struct transfer single = {0};
     struct dfs_tree_entry entry;
     struct cli_session session;
-    int rc = cli_take_folder(cli, cli->options.arguments[0], folder);
+    enum dfs_status rc = cli_take_folder(cli, cli->options.arguments[0], folder);
 
-    if (rc < 0)
+    if (rc == DFS_OK)
         rc = check_folder(get, cli);
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     rc = cli_session_open(&session, cli, true, "GET");
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     const struct remote remote = {&session, NULL};
     const enum dfs_status status = remote_look(&remote, (struct dfs_w_past){.tick = 0}, folder, DFS_KIND_ANY, &entry);
 
-    if (entry.item.kind == DFS_KIND_FOLDER)
+    const char *slash = strrchr(folder, '/');
+    bool is_plain_file = false;
+
+    if (entry.item.kind == DFS_KIND_FOLDER) {
         rc = write_tree(get, &session, folder, cli->options.arguments[1], false);
-    else if (status != DFS_OK)
+    } else if (status != DFS_OK) {
         rc = fault_report("GET", folder);
-    else if (patterns_exclude(&get->tree.patterns, strrchr(folder, '/') != NULL ? strrchr(folder, '/') + 1 : folder))
-        rc = 0;
-    else if ((rc = collect(cli, &single)) < 0 && single.count > 0 &&
-             (entry.state.has_xattrs != 0 || get->tree.given != 0))
-        rc = write_tree(get, &session, folder, single.files[0].local, true);
+    } else if (!patterns_exclude(&get->tree.patterns, slash != NULL ? slash + 1 : folder)) {
+        rc = collect(cli, &single);
+        is_plain_file = single.count == 0 || (entry.state.has_xattrs == 0 && get->tree.given == 0);
+        if (rc == DFS_OK && !is_plain_file)
+            rc = write_tree(get, &session, folder, single.files[0].local, true);
+    }
     transfer_close(&single);
     cli_session_close(&session);
-    return rc < 0 ? get_files(get, cli) : rc;
+    return rc == DFS_OK && is_plain_file ? get_files(get, cli) : rc;
 }
 
-static int run_command(struct get *get, int argc, char **argv)
+static enum dfs_status run_command(struct get *get, int argc, char **argv)
 {
     struct cli_options cli;
     int at;
-    int rc;
+    enum dfs_status rc;
 
     cli_options_init(&cli, "get", get_list, sizeof get_list / sizeof get_list[0]);
     while ((at = cli_options_next(&cli, argc, argv)) >= 0) {
         rc = take_option(get, &cli, at);
-        if (rc >= 0)
+        if (rc != DFS_OK)
             return rc;
     }
     if (at == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
+        return DFS_BAD_USAGE;
     get->json = cli.json;
     rc = cli_check_arguments(&cli, 2, get->recursive ? 2 : INT32_MAX,
                              cli.options.arguments_count == 0 ? "argument PATH" : "argument LOCAL");
-    if (rc >= 0 || (rc = tree_options_check(&cli, &get->tree, get->recursive)) >= 0)
+    if (rc != DFS_OK || (rc = tree_options_check(&cli, &get->tree, get->recursive)) != DFS_OK)
         return rc;
     if (get->recursive)
         return get_folder(get, &cli);
@@ -373,10 +377,10 @@ static int run_command(struct get *get, int argc, char **argv)
     return get_files(get, &cli);
 }
 
-int cli_get(int argc, char **argv)
+enum dfs_status cli_get(int argc, char **argv)
 {
     struct get get = {.how = {.size = sizeof get.how}};
-    const int rc = run_command(&get, argc, argv);
+    const enum dfs_status rc = run_command(&get, argc, argv);
 
     patterns_close(&get.tree.patterns);
     return rc;

@@ -62,18 +62,18 @@ struct put {
 
 /* Options ---------------------------------------------------------------------------------------------------------- */
 
-static int take_option(struct put *put, struct cli_options *cli, int at)
+static enum dfs_status take_option(struct put *put, struct cli_options *cli, int at)
 {
     const char *value = cli->options.value;
     struct dfs_why why;
     int64_t number = 0;
     int word = 0;
-    int rc;
+    enum dfs_status rc;
 
     switch (at) {
     case PUT_RECURSIVE:
         put->recursive = true;
-        return -1;
+        return DFS_OK;
     case PUT_ACK:
         rc = cli_read_word(cli, "ack", "all|quorum|available", &word);
         put->how.ack = (enum dfs_ack)(DFS_ACK_ALL + word);
@@ -85,7 +85,7 @@ static int take_option(struct put *put, struct cli_options *cli, int at)
     case PUT_IF_ABSENT:
         put->how.if_absent = true;
         put->how.if_version = 0;
-        return -1;
+        return DFS_OK;
     case PUT_IF_VERSION:
         put->how.if_absent = false;
         return cli_read_version(cli, "if-version", &put->how.if_version);
@@ -96,10 +96,10 @@ static int take_option(struct put *put, struct cli_options *cli, int at)
             return cli_bad_usage(cli, "--block-size: %s must be from %s to %s", dfs_quote_text(value).text,
                                  dfs_size_text(DFS_BLOCK_BYTES_MIN).text, dfs_size_text(DFS_BLOCK_BYTES_MAX).text);
         put->how.block_bytes = (uint32_t)number;
-        return -1;
+        return DFS_OK;
     case PUT_GROWING:
         put->how.growing = true;
-        return -1;
+        return DFS_OK;
     case PUT_PARALLEL:
         return cli_read_parallel(cli);
     default:
@@ -127,7 +127,7 @@ static void note_file(struct tree_run *run, const struct dfs_sync_report *report
 }
 
 /* Directories with overlapping targets are merged, unless two of their files collide. Returns -1, or the exit code. */
-static int check_overlap(struct put *put, const struct cli_options *cli, struct cli_session *session)
+static enum dfs_status check_overlap(struct put *put, const struct cli_options *cli, struct cli_session *session)
 {
     struct transfer *names = &put->names;
     bool overlaps = false;
@@ -181,7 +181,7 @@ static bool is_excluded(const struct put *put, const char *local)
 
 /* Names the targets as cp does: several files, or a path that ends in "/", go below the path under their own names.
  * Returns -1, or the exit code. */
-static int collect(struct put *put, const struct cli_options *cli)
+static enum dfs_status collect(struct put *put, const struct cli_options *cli)
 {
     const int locals = cli->options.arguments_count - 1;
     const char *typed = cli->options.arguments[locals];
@@ -192,12 +192,12 @@ static int collect(struct put *put, const struct cli_options *cli)
     const bool is_folder = bytes == 0 || path[bytes - 1] == '/';
     const bool is_below = locals > 1 || is_folder;
     char folder[DFS_PATH_BYTES_MAX + 1];
-    int rc = is_folder ? cli_take_folder(cli, path, folder) : cli_take_path(cli, path, &path);
+    enum dfs_status rc = is_folder ? cli_take_folder(cli, path, folder) : cli_take_path(cli, path, &path);
 
-    if (is_folder && rc < 0)
+    if (is_folder && rc == DFS_OK)
         path = folder;
     put->nests = is_below;
-    for (int i = 0; i < locals && rc < 0; i++) {
+    for (int i = 0; i < locals && rc == DFS_OK; i++) {
         const char *local = cli->options.arguments[i];
 
         if (put->tree.patterns.count > 0 && is_excluded(put, local))
@@ -230,7 +230,7 @@ static int collect(struct put *put, const struct cli_options *cli)
             transfer_add(&put->names, local, target, 0);
         dfs_free(base);
     }
-    return rc < 0 ? transfer_check_names(cli, &put->names, false) : rc;
+    return rc == DFS_OK ? transfer_check_names(cli, &put->names, false) : rc;
 }
 
 /* Uploading -------------------------------------------------------------------------------------------------------- */
@@ -262,7 +262,7 @@ static void looked(void *ctx, struct dfs_result *result)
         store(job, &how);
 }
 
-static int start_file(struct cli_session *session, struct transfer_job *job, void *ctx)
+static enum dfs_status start_file(struct cli_session *session, struct transfer_job *job, void *ctx)
 {
     const struct put *put = ctx;
 
@@ -273,7 +273,7 @@ static int start_file(struct cli_session *session, struct transfer_job *job, voi
         job->job.id = dfs_start_stat(job->dfs, job->file->path, 0, looked, &job->job);
     else
         store(job, &put->how);
-    return 0;
+    return DFS_OK;
 }
 
 static void print_file(const struct put *put, const char *path, const struct dfs_result *result, uint64_t ms)
@@ -325,7 +325,7 @@ static void entry_done(struct tree_run *run, const struct dfs_sync_report *repor
 }
 
 /* Returns the exit code, which is 1 if only devices and the like were left out. */
-static int put_tree(struct put *put, struct cli_session *session, const struct transfer_file *tree)
+static enum dfs_status put_tree(struct put *put, struct cli_session *session, const struct transfer_file *tree)
 {
     const struct dfs_put_options *how = &put->how;
     struct tree_run run = {{{{DFS_SITE_LOCAL, .path = tree->local}, {DFS_SITE_FIRST, .path = tree->path}},
@@ -346,24 +346,23 @@ static int put_tree(struct put *put, struct cli_session *session, const struct t
                            .report = entry_done,
                            .ctx = put};
     char top[PATH_MAX];
-    const int rc = tree_options_run(&run, &put->tree, top_of(put, tree->local, top));
+    const enum dfs_status rc = tree_options_run(&run, &put->tree, top_of(put, tree->local, top));
 
     if (run.view.status != DFS_OK && run.view.status != DFS_REFUSED && run.view.entries_planned > run.view.entries_done)
         put->outcomes.count += run.view.entries_planned - run.view.entries_done;
     return run.view.status == DFS_OK && run.view.counts[DFS_SYNC_OMITTED] > 0 && put->outcomes.failed == 0 && !run.lists
-               ? 1
+               ? CLI_ANSWER_NO
                : rc;
 }
 
-static int put_all(struct put *put, struct cli_session *session)
+static enum dfs_status put_all(struct put *put, struct cli_session *session)
 {
     struct transfer *outcomes = &put->outcomes;
-    uint64_t worst = 0;
+    enum dfs_status worst = DFS_OK;
 
     for (size_t i = 0; i < put->trees.count; i++)
-        worst = dfs_max(worst, (uint64_t)(session->cancelled ? dfs_status_exit_code(DFS_ABORTED)
-                                                             : put_tree(put, session, &put->trees.files[i])));
-    worst = dfs_max(worst, (uint64_t)transfer_run(session, &put->files, start_file, file_done, put, !put->json));
+        worst = cli_worse(worst, session->cancelled ? DFS_ABORTED : put_tree(put, session, &put->trees.files[i]));
+    worst = cli_worse(worst, transfer_run(session, &put->files, start_file, file_done, put, !put->json));
     beside_check(session, &put->files);
     if (isatty(STDERR_FILENO) == 1) /* for a job that may only write, each lookup would be audited as denied */
         beside_check_parent(session, &put->files);
@@ -372,56 +371,57 @@ static int put_all(struct put *put, struct cli_session *session)
     outcomes->failed += put->files.failed;
     outcomes->changed += put->files.changed;
     transfer_say_missing(outcomes, "put", "stored", &put->devices, 1);
-    return (int)worst;
+    return worst;
 }
 
 /* Returns -1, or the exit code. With -r, files get their owners as part of an import. */
-static int check_owners(struct put *put, const struct cli_options *cli, struct cli_session *session)
+static enum dfs_status check_owners(struct put *put, const struct cli_options *cli, struct cli_session *session)
 {
     const bool may_replace = !put->recursive && !put->how.if_absent && (put->tree.given & 1u << TREE_FORCE) == 0;
     const char *target = cli->options.arguments[cli->options.arguments_count - 1];
-    const int rc = may_replace ? overwrites_check_put(session, &put->files, target + strspn(target, "/")) : 0;
+    const enum dfs_status rc =
+        may_replace ? overwrites_check_put(session, &put->files, target + strspn(target, "/")) : DFS_OK;
 
     if (put->files.failed > 0)
         transfer_say_missing(&put->files, "put", "stored", &put->devices, 1);
-    return rc != 0 ? rc : -1;
+    return rc != DFS_OK ? rc : DFS_OK;
 }
 
-static int run_command(struct put *put, int argc, char **argv)
+static enum dfs_status run_command(struct put *put, int argc, char **argv)
 {
     struct cli_session session;
     char what[TRANSFER_WHAT_BYTES];
     struct cli_options cli;
     int at;
-    int rc;
+    enum dfs_status rc;
 
     cli_options_init(&cli, "put", put_list, sizeof put_list / sizeof put_list[0]);
     while ((at = cli_options_next(&cli, argc, argv)) >= 0) {
         rc = take_option(put, &cli, at);
-        if (rc >= 0)
+        if (rc != DFS_OK)
             return rc;
     }
     if (at == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
+        return DFS_BAD_USAGE;
     put->json = cli.json;
     rc = cli_check_arguments(&cli, 2, INT32_MAX, cli.options.arguments_count == 0 ? "argument LOCAL" : "argument PATH");
-    if (rc >= 0 || (rc = tree_options_check(&cli, &put->tree, put->recursive)) >= 0)
+    if (rc != DFS_OK || (rc = tree_options_check(&cli, &put->tree, put->recursive)) != DFS_OK)
         return rc;
     rc = collect(put, &cli);
     (void)snprintf(what, sizeof what, "PUT %s", put->files.count > 0 ? put->files.files[0].path : "");
-    if (rc < 0 && (rc = cli_session_open(&session, &cli, true, what)) == 0) {
+    if (rc == DFS_OK && (rc = cli_session_open(&session, &cli, true, what)) == DFS_OK) {
         rc = check_overlap(put, &cli, &session);
-        rc = rc < 0 ? check_owners(put, &cli, &session) : rc;
-        rc = rc < 0 ? put_all(put, &session) : rc;
+        rc = rc == DFS_OK ? check_owners(put, &cli, &session) : rc;
+        rc = rc == DFS_OK ? put_all(put, &session) : rc;
         cli_session_close(&session);
     }
     return rc;
 }
 
-int cli_put(int argc, char **argv)
+enum dfs_status cli_put(int argc, char **argv)
 {
     struct put put = {.devices = {0, "devices"}, .how = {.size = sizeof put.how}};
-    const int rc = run_command(&put, argc, argv);
+    const enum dfs_status rc = run_command(&put, argc, argv);
 
     transfer_close(&put.files);
     transfer_close(&put.trees);

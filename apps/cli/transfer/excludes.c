@@ -10,7 +10,7 @@
 #define FILE_BYTES_MAX ((size_t)1 << 20)
 #define BYTE_ORDER_MARK "\xef\xbb\xbf"
 
-int excludes_add(const struct cli_options *cli, struct patterns *patterns, const char *text, bool includes)
+enum dfs_status excludes_add(const struct cli_options *cli, struct patterns *patterns, const char *text, bool includes)
 {
     char rule[PATTERN_BYTES_MAX + sizeof "+ ."]; /* a pattern that is cut is still too long */
 
@@ -18,7 +18,7 @@ int excludes_add(const struct cli_options *cli, struct patterns *patterns, const
     const char *objection = patterns_add(patterns, rule);
 
     if (objection == NULL)
-        return -1;
+        return DFS_OK;
     return cli_bad_usage(cli, "--%s: invalid pattern \"%s\": %s", includes ? "include" : "exclude",
                          dfs_quote_text(text).text, objection);
 }
@@ -42,7 +42,7 @@ static bool decode(char *raw, size_t bytes, char *ret_text)
     return is_valid && ret_text + strlen(ret_text) == end;
 }
 
-static int add_lines(const struct cli_options *cli, struct patterns *patterns, const char *path, char *at)
+static enum dfs_status add_lines(const struct cli_options *cli, struct patterns *patterns, const char *path, char *at)
 {
     if (strncmp(at, BYTE_ORDER_MARK, strlen(BYTE_ORDER_MARK)) == 0)
         at += strlen(BYTE_ORDER_MARK);
@@ -59,10 +59,10 @@ static int add_lines(const struct cli_options *cli, struct patterns *patterns, c
             return cli_bad_usage(cli, "%s:%zu: invalid pattern \"%s\": %s", dfs_quote_text(path).text, number,
                                  dfs_quote_text(line).text, objection);
     }
-    return -1;
+    return DFS_OK;
 }
 
-int excludes_read(const struct cli_options *cli, struct patterns *patterns, const char *path)
+enum dfs_status excludes_read(const struct cli_options *cli, struct patterns *patterns, const char *path)
 {
     FILE *file = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
 
@@ -76,9 +76,9 @@ int excludes_read(const struct cli_options *cli, struct patterns *patterns, cons
                             : bytes > FILE_BYTES_MAX    ? "the file is larger than 1 MiB"
                             : !decode(raw, bytes, text) ? "this is not a text file; save it as UTF-8"
                                                         : NULL;
-    const int rc = objection != NULL
-                       ? cli_bad_usage(cli, "--exclude-from: %s: %s", dfs_quote_text(path).text, objection)
-                       : add_lines(cli, patterns, path, text);
+    const enum dfs_status rc = objection != NULL
+                                   ? cli_bad_usage(cli, "--exclude-from: %s: %s", dfs_quote_text(path).text, objection)
+                                   : add_lines(cli, patterns, path, text);
 
     if (file != stdin)
         (void)fclose(file);

@@ -49,17 +49,17 @@ static void start(struct cli_session *session, const struct transfer_file *file,
     cli_session_start(session, &ret_look->job, DFS_CLIENT_LOOK, &look, take_item, ret_look);
 }
 
-static int check(struct tree_run *run, struct transfer *transfer, enum dfs_sync_risk_kind kind,
-                 bool (*is_risky)(const struct look *look))
+static enum dfs_status check(struct tree_run *run, struct transfer *transfer, enum dfs_sync_risk_kind kind,
+                             bool (*is_risky)(const struct look *look))
 {
     struct cli_session *session = run->remote.session;
     struct look *looks = dfs_alloc_zero_array(TRANSFER_AT_ONCE, sizeof *looks);
     struct dfs_sync_risk risks[DFS_RISK_KINDS] = {{0}};
     struct dfs_sync_risk *risk = &risks[kind];
     char what[TRANSFER_WHAT_BYTES];
-    int rc = 0;
+    enum dfs_status rc = DFS_OK;
 
-    for (size_t first = 0; first < transfer->count && rc == 0; first += TRANSFER_AT_ONCE) {
+    for (size_t first = 0; first < transfer->count && rc == DFS_OK; first += TRANSFER_AT_ONCE) {
         const struct transfer_file *files = transfer->files + first;
         const size_t count = dfs_min(TRANSFER_AT_ONCE, transfer->count - first);
 
@@ -82,12 +82,12 @@ static int check(struct tree_run *run, struct transfer *transfer, enum dfs_sync_
         }
     }
     dfs_free(looks);
-    if (rc != 0 || risk->count == 0 || risks_are_accepted(run, risks))
+    if (rc != DFS_OK || risk->count == 0 || risks_are_accepted(run, risks))
         return rc;
     return cli_fail(run->verb, DFS_REFUSED, DFS_RISK_REFUSED_WORDS);
 }
 
-int overwrites_check_get(struct cli_session *session, struct transfer *transfer, const char *target)
+enum dfs_status overwrites_check_get(struct cli_session *session, struct transfer *transfer, const char *target)
 {
     struct tree_run run = {
         .policy.trees[DFS_TARGET] = {DFS_SITE_LOCAL, .path = target}, .remote = {session, NULL}, .verb = "GET"};
@@ -95,7 +95,7 @@ int overwrites_check_get(struct cli_session *session, struct transfer *transfer,
     return check(&run, transfer, DFS_RISK_REPLACES_NEWER, replaces_newer);
 }
 
-int overwrites_check_put(struct cli_session *session, struct transfer *transfer, const char *target)
+enum dfs_status overwrites_check_put(struct cli_session *session, struct transfer *transfer, const char *target)
 {
     struct tree_run run = {
         .policy.trees[DFS_TARGET] = {DFS_SITE_FIRST, .path = target}, .remote = {session, NULL}, .verb = "PUT"};

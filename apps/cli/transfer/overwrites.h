@@ -8,9 +8,9 @@
  * A file that cannot be looked up is no risk, but counts as failed if the cluster does not respond. */
 
 /* Local files that are newer than those that would replace them. */
-int overwrites_check_get(struct cli_session *session, struct transfer *transfer, const char *target);
+enum dfs_status overwrites_check_get(struct cli_session *session, struct transfer *transfer, const char *target);
 
 /* Stored files that would get another owner, although they or their replacements are private. */
-int overwrites_check_put(struct cli_session *session, struct transfer *transfer, const char *target);
+enum dfs_status overwrites_check_put(struct cli_session *session, struct transfer *transfer, const char *target);
 
 #endif

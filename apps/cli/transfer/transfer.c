@@ -49,15 +49,15 @@ static int by_target(const void *a, const void *b, void *is_local)
     return order != 0 ? order : (files[0] > files[1]) - (files[0] < files[1]);
 }
 
-int transfer_check_names(const struct cli_options *cli, const struct transfer *transfer, bool is_local)
+enum dfs_status transfer_check_names(const struct cli_options *cli, const struct transfer *transfer, bool is_local)
 {
     const void **files = dfs_alloc_zero_array(transfer->count, sizeof *files);
-    int rc = -1;
+    enum dfs_status rc = DFS_OK;
 
     for (size_t i = 0; i < transfer->count; i++)
         files[i] = &transfer->files[i];
     qsort_r(files, transfer->count, sizeof *files, by_target, &is_local);
-    for (size_t i = 1; i < transfer->count && rc < 0; i++)
+    for (size_t i = 1; i < transfer->count && rc == DFS_OK; i++)
         if (strcmp(target_of(files[i - 1], is_local), target_of(files[i], is_local)) == 0)
             rc = cli_bad_usage(cli, "\"%s\" and \"%s\" have the same target \"%s\"; nothing was transferred",
                                dfs_quote_text(target_of(files[i - 1], !is_local)).text,
@@ -79,14 +79,14 @@ static const char *words_of(const struct transfer *transfer, enum dfs_status sta
 }
 
 /* Prints why a file failed. */
-static int fail(struct cli_session *session, struct transfer *transfer, const struct transfer_job *job)
+static enum dfs_status fail(struct cli_session *session, struct transfer *transfer, const struct transfer_job *job)
 {
     const struct dfs_result *result = &job->job.result;
     const char *local = strcmp(job->file->local, "-") == 0 ? "standard input" : job->file->local;
     char words[CLI_WORDS_BYTES];
 
     if (result->local_error == EPIPE && dfs_output_is_closed())
-        return 0; /* dfs_output_end reports it */
+        return DFS_OK; /* dfs_output_end reports it */
     transfer->failed++;
     if (result->local_error == 0 && words_of(transfer, result->fault.status) != NULL)
         return cli_fail(job->what, result->fault.status, words_of(transfer, result->fault.status));
@@ -97,7 +97,7 @@ static int fail(struct cli_session *session, struct transfer *transfer, const st
     if (result->fault.status == DFS_NOT_FOUND && transfer->skips_missing) {
         transfer->failed--;
         transfer->done++;
-        return 0;
+        return DFS_OK;
     }
     if (result->local_error != DFS_LOCAL_CHANGED)
         return cli_fail(job->what, result->fault.status, result->fault.words);
@@ -152,8 +152,8 @@ static bool is_gone(const struct transfer *transfer, enum dfs_status status)
 }
 
 /* Handles jobs that have ended. Returns the worst exit code so far. */
-static int reap(struct cli_session *session, struct transfer *transfer, struct running *running, transfer_done done,
-                void *ctx, struct cli_progress *progress, int worst)
+static enum dfs_status reap(struct cli_session *session, struct transfer *transfer, struct running *running,
+                            transfer_done done, void *ctx, struct cli_progress *progress, enum dfs_status worst)
 {
     for (size_t i = 0; i < TRANSFER_AT_ONCE; i++) {
         struct transfer_job *job = &running->jobs[i];
@@ -174,10 +174,10 @@ static int reap(struct cli_session *session, struct transfer *transfer, struct r
             if (done != NULL && dfs_output_is_open())
                 done(job, (dfs_real_mono() - job->began) / DFS_MILLISECONDS, ctx);
         } else {
-            const int rc = fail(session, transfer, job);
+            const enum dfs_status rc = fail(session, transfer, job);
 
             transfer->out_of_reach += *status == DFS_UNREACHABLE || *status == DFS_TIMEOUT;
-            worst = rc > worst ? rc : worst;
+            worst = cli_worse(worst, rc);
         }
     }
     return worst;
@@ -197,13 +197,13 @@ static bool has_job_below(const struct running *running, const char *directory)
     return false;
 }
 
-int transfer_run(struct cli_session *session, struct transfer *transfer, transfer_start start, transfer_done done,
-                 void *ctx, bool is_shown)
+enum dfs_status transfer_run(struct cli_session *session, struct transfer *transfer, transfer_start start,
+                             transfer_done done, void *ctx, bool is_shown)
 {
     struct running *running = dfs_alloc_zero(sizeof *running);
     struct cli_progress progress;
     size_t next = 0;
-    int worst = 0;
+    enum dfs_status worst = DFS_OK;
 
     transfer->done = transfer->failed = transfer->changed = transfer->out_of_reach = 0;
     for (size_t i = 0; i < transfer->count && running->all_bytes != DFS_SIZE_UNKNOWN; i++)
@@ -221,14 +221,14 @@ int transfer_run(struct cli_session *session, struct transfer *transfer, transfe
             while (!job->is_used && next < transfer->count && session->interrupts == 0 &&
                    transfer->out_of_reach < TRANSFER_OUT_OF_REACH_MAX &&
                    !(transfer->is_bottom_up && has_job_below(running, transfer->files[next].path))) {
-                int rc;
+                enum dfs_status rc;
 
                 *job = (struct transfer_job){.file = &transfer->files[next++], .began = dfs_real_mono()};
                 rc = start(session, job, ctx);
-                job->is_used = rc == 0;
-                job->file->state = rc == 0 ? TRANSFER_PENDING : TRANSFER_FAILED;
+                job->is_used = rc == DFS_OK;
+                job->file->state = rc == DFS_OK ? TRANSFER_PENDING : TRANSFER_FAILED;
                 transfer->failed += !job->is_used;
-                worst = rc > worst ? rc : worst;
+                worst = cli_worse(worst, rc);
             }
             used += job->is_used;
             if (job->is_used && job->job.is_done) /* it needed no request */
@@ -245,8 +245,8 @@ int transfer_run(struct cli_session *session, struct transfer *transfer, transfe
     if (next < transfer->count && session->interrupts == 0)
         (void)fprintf(stderr, "dfs: the cluster is not responding, so %zu %s skipped; check dfs status, then retry\n",
                       transfer->count - next, transfer->count - next == 1 ? "file was" : "files were");
-    if (session->interrupts > 0 && worst == 0 && next < transfer->count)
-        worst = dfs_status_exit_code(DFS_ABORTED);
+    if (session->interrupts > 0 && worst == DFS_OK && next < transfer->count)
+        worst = DFS_ABORTED;
     return worst;
 }
 

@@ -51,7 +51,7 @@ void transfer_close(struct transfer *transfer);
 
 /* Returns -1 when no two files have the same target (a path of the cluster, or with `is_local` a local one). Otherwise
  * prints both and returns the exit code. */
-int transfer_check_names(const struct cli_options *cli, const struct transfer *transfer, bool is_local);
+enum dfs_status transfer_check_names(const struct cli_options *cli, const struct transfer *transfer, bool is_local);
 
 struct transfer_job {
     struct cli_job job;
@@ -71,13 +71,13 @@ static inline struct transfer_job *transfer_job_of(void *job)
 }
 
 /* Starts the call of the job, with cli_job_done, and writes `what`. Returns 0, or the exit code after it has printed why it could not. */
-typedef int (*transfer_start)(struct cli_session *session, struct transfer_job *job, void *ctx);
+typedef enum dfs_status (*transfer_start)(struct cli_session *session, struct transfer_job *job, void *ctx);
 /* Prints the outcome of one file that succeeded. */
 typedef void (*transfer_done)(const struct transfer_job *job, uint64_t ms, void *ctx);
 
 /* Transfers all files and returns the worst exit code. `done` NULL: successes are not printed. `is_shown`: with a progress bar. */
-int transfer_run(struct cli_session *session, struct transfer *transfer, transfer_start start, transfer_done done,
-                 void *ctx, bool is_shown);
+enum dfs_status transfer_run(struct cli_session *session, struct transfer *transfer, transfer_start start,
+                             transfer_done done, void *ctx, bool is_shown);
 
 /* Files that a command left out by itself, for transfer_say_missing. */
 struct transfer_left_out {

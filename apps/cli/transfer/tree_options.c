@@ -18,12 +18,12 @@ struct exclusion {
     const char *top;
 };
 
-int tree_options_take(const struct cli_options *cli, struct tree_options *options, int option)
+enum dfs_status tree_options_take(const struct cli_options *cli, struct tree_options *options, int option)
 {
     options->given |= 1u << option;
     if (option == TREE_EXCLUDE || option == TREE_INCLUDE)
         return excludes_add(cli, &options->patterns, cli->options.value, option == TREE_INCLUDE);
-    return option == TREE_EXCLUDE_FROM ? excludes_read(cli, &options->patterns, cli->options.value) : -1;
+    return option == TREE_EXCLUDE_FROM ? excludes_read(cli, &options->patterns, cli->options.value) : DFS_OK;
 }
 
 static bool is_excluded(const void *ctx, const char *path)
@@ -37,7 +37,7 @@ static bool is_excluded(const void *ctx, const char *path)
     return patterns_exclude(exclusion->patterns, whole);
 }
 
-int tree_options_check(const struct cli_options *cli, const struct tree_options *options, bool is_recursive)
+enum dfs_status tree_options_check(const struct cli_options *cli, const struct tree_options *options, bool is_recursive)
 {
     static const struct dfs_option list[] = {TREE_OPTIONS, {.name = "repair"}};
     const unsigned of_trees = options->given & ~(1u << TREE_FORCE);
@@ -48,7 +48,7 @@ int tree_options_check(const struct cli_options *cli, const struct tree_options 
         return cli_bad_usage(cli, "--repair replaces only lost files; omit --update, --delete and --verify");
     if (HAS(REPAIR) && (HAS(KEEP_NEWER) || HAS(ONE_FILE_SYSTEM)))
         return cli_bad_usage(cli, "--repair replaces all lost files; omit --keep-newer and --one-file-system");
-    return -1;
+    return DFS_OK;
 }
 
 enum overlap { APART, NESTED, SAME };
@@ -97,7 +97,7 @@ static const char *find_absolute_pattern(const struct tree_run *run, const struc
     return may_match ? NULL : pattern;
 }
 
-int tree_options_run(struct tree_run *run, const struct tree_options *options, const char *top)
+enum dfs_status tree_options_run(struct tree_run *run, const struct tree_options *options, const char *top)
 {
     const struct exclusion exclusion = {&options->patterns, top};
     struct dfs_sync_policy *policy = &run->policy;
@@ -143,17 +143,17 @@ int tree_options_run(struct tree_run *run, const struct tree_options *options, c
     run->is_forced = HAS(FORCE);
     run->lists = policy->mode != DFS_SYNC_COPY;
     run->report = run->lists ? NULL : run->report;
-    const int rc = tree_run(run);
+    const enum dfs_status rc = tree_run(run);
 
     policy->excludes_ctx = NULL;
     if (run->view.status == DFS_OK && !run->lists && (options->given & ~(1u << TREE_ARCHIVE | 1u << TREE_FORCE)) != 0)
         tree_run_print(run, "updated", policy->trees[DFS_TARGET].path, json_pack("{s:s}", "updated", run->shown));
-    if (rc == 0 && HAS(VERIFY) && tree_run_changes(run) == 0 && !run->json)
+    if (rc == DFS_OK && HAS(VERIFY) && tree_run_changes(run) == 0 && !run->json)
         (void)printf("verified %s: no differences in %llu entries\n", cli_shown(run->shown, text),
                      (unsigned long long)run->view.seen);
     else if (HAS(VERIFY) && run->view.status == DFS_OK && run->view.counts[DFS_SYNC_OMITTED] > 0 && !run->json)
         (void)printf("partly verified %s: %llu could not be compared; the other entries have %llu difference%s\n",
                      cli_shown(run->shown, text), (unsigned long long)run->view.counts[DFS_SYNC_OMITTED],
                      (unsigned long long)tree_run_changes(run), cli_plural(tree_run_changes(run)));
-    return rc == 0 && HAS(VERIFY) ? tree_run_changes(run) > 0 : rc;
+    return rc == DFS_OK && HAS(VERIFY) ? cli_answer(tree_run_changes(run) == 0) : rc;
 }

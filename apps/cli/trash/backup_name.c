@@ -47,8 +47,8 @@ static uint64_t find(const struct backup_name *name, uint64_t version)
 }
 
 /* This is the editor's save in reverse. */
-static int put_back(struct cli_session *session, const struct cli_options *cli, const struct backup_name *backup,
-                    const char *path, uint64_t version)
+static enum dfs_status put_back(struct cli_session *session, const struct cli_options *cli,
+                                const struct backup_name *backup, const char *path, uint64_t version)
 {
     const struct dfs_m_restore restore = {.path = dfs_text_of(backup->path), .version = version};
     const struct dfs_m_move move = {.path = restore.path, .to_path = dfs_text_of(path)};
@@ -58,19 +58,20 @@ static int put_back(struct cli_session *session, const struct cli_options *cli, 
     (void)snprintf(what, sizeof what, "RESTORE %s", backup->path);
     if (backup->exists)
         return cli_fail(what, DFS_EXISTS, "the earlier version has this name, which is in use; rename that file first");
-    int rc = cli_session_do(session, what, DFS_CLIENT_RESTORE, &restore, NULL, NULL);
+    enum dfs_status rc = cli_session_do(session, what, DFS_CLIENT_RESTORE, &restore, NULL, NULL);
 
-    if (rc == 0)
+    if (rc == DFS_OK)
         rc = cli_session_do(session, what, DFS_CLIENT_MOVE, &move, NULL, NULL);
-    if (rc == 0 && cli->json)
+    if (rc == DFS_OK && cli->json)
         cli_print_json_line(json_pack("{s:s, s:s}", "path", path, "from", backup->path));
-    else if (rc == 0)
+    else if (rc == DFS_OK)
         (void)printf("%s  restored from version %llu of %s\n", cli_shown(path, shown[0]), (unsigned long long)version,
                      cli_shown(backup->path, shown[1]));
     return rc;
 }
 
-int backup_name_restore(struct cli_session *session, const struct cli_options *cli, const char *path, uint64_t version)
+enum dfs_status backup_name_restore(struct cli_session *session, const struct cli_options *cli, const char *path,
+                                    uint64_t version, bool *ret_is_found)
 {
     struct backup_name own;
     struct backup_name backup = {.count = 0};
@@ -78,7 +79,8 @@ int backup_name_restore(struct cli_session *session, const struct cli_options *c
     read_name(session, path, "", &own);
     if (own.exists && find(&own, version) == 0)
         backup_name_read(session, path, &backup);
-    const int rc = find(&backup, version) != 0 ? put_back(session, cli, &backup, path, find(&backup, version)) : -1;
+    *ret_is_found = find(&backup, version) != 0;
+    const enum dfs_status rc = *ret_is_found ? put_back(session, cli, &backup, path, find(&backup, version)) : DFS_OK;
 
     dfs_free(own.versions);
     dfs_free(backup.versions);

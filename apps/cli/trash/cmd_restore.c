@@ -106,23 +106,23 @@ static void choose(struct restore *restore, struct trash *trash)
 }
 
 /* If nothing is found, a directory above may have been replaced. The account need not be allowed to look there. */
-static int find(struct restore *restore, struct trash *ret_trash)
+static enum dfs_status find(struct restore *restore, struct trash *ret_trash)
 {
     char prefix[DFS_PATH_BYTES_MAX + 1];
     const struct trash_query query = {.prefix = prefix, .path = restore->path, .matches = was_in};
     char *slash;
-    int rc;
+    enum dfs_status rc;
 
     memcpy(prefix, restore->path, sizeof prefix);
     rc = trash_read(&restore->session, &query, ret_trash);
     choose(restore, ret_trash);
     restore->session.quiet = true;
-    for (bool may_look = rc == 0;
+    for (bool may_look = rc == DFS_OK;
          may_look && ret_trash->count + restore->empty == 0 && (slash = strrchr(prefix, '/')) != NULL;) {
         struct trash above;
 
         *slash = '\0';
-        may_look = trash_read(&restore->session, &query, &above) == 0;
+        may_look = trash_read(&restore->session, &query, &above) == DFS_OK;
         trash_close(may_look ? ret_trash : &above);
         if (may_look) {
             *ret_trash = above;
@@ -233,11 +233,11 @@ static void print_folders(const struct restore *restore, const struct trash *tra
 
 /* The command ------------------------------------------------------------------------------------------------------ */
 
-static int restore_chosen(struct restore *restore, const struct trash *trash)
+static enum dfs_status restore_chosen(struct restore *restore, const struct trash *trash)
 {
     char words[CLI_WORDS_BYTES] = "no deleted files found; see dfs trash ls";
     size_t done = trash->count;
-    int rc = 0;
+    enum dfs_status rc = DFS_OK;
 
     if (restore->existing > 0)
         existing_words(restore, words);
@@ -252,45 +252,47 @@ static int restore_chosen(struct restore *restore, const struct trash *trash)
         print_files(restore, trash);
     else
         rc = trash_restore_tree(&restore->session, &restore->cli, trash, &done);
-    if (rc == 0)
+    if (rc == DFS_OK)
         print_folders(restore, trash);
     if (done > 0 && !restore->cli.json)
         (void)printf("%zu file%s %srestored\n", done, done == 1 ? "" : "s", restore->dry_run ? "would be " : "");
     return rc;
 }
 
-static int restore_directory(struct restore *restore)
+static enum dfs_status restore_directory(struct restore *restore)
 {
     struct trash trash;
-    int rc = find(restore, &trash);
+    enum dfs_status rc = find(restore, &trash);
 
-    if (rc == 0)
+    if (rc == DFS_OK)
         trash_warn_of_gaps(&restore->session, restore->path, restore->since_ms);
-    if (rc == 0 && restore->only_last && trash.count > 0)
+    if (rc == DFS_OK && restore->only_last && trash.count > 0)
         choose_last(restore, &trash);
-    if (rc == 0)
+    if (rc == DFS_OK)
         rc = restore_chosen(restore, &trash);
     trash_close(&trash);
     return rc;
 }
 
-static int restore_file(struct restore *restore)
+static enum dfs_status restore_file(struct restore *restore)
 {
     struct removed version = {.path = restore->path, .version = restore->version};
     const struct trash one = {.versions = &version, .count = 1};
-    const int rc = backup_name_restore(&restore->session, &restore->cli, restore->path, restore->version);
+    bool is_found = false;
+    const enum dfs_status rc =
+        backup_name_restore(&restore->session, &restore->cli, restore->path, restore->version, &is_found);
     size_t done;
 
-    return rc >= 0 ? rc : trash_change(&restore->session, &restore->cli, DFS_CLIENT_RESTORE, &one, &done);
+    return is_found ? rc : trash_change(&restore->session, &restore->cli, DFS_CLIENT_RESTORE, &one, &done);
 }
 
 /* Returns an exit code, or -1 to continue. */
-static int take_options(struct restore *restore, int argc, char **argv)
+static enum dfs_status take_options(struct restore *restore, int argc, char **argv)
 {
     struct cli_options *cli = &restore->cli;
     const char *path;
     int at;
-    int rc;
+    enum dfs_status rc;
 
     cli_options_init(cli, "restore", restore_list, sizeof restore_list / sizeof restore_list[0]);
     while ((at = cli_options_next(cli, argc, argv)) >= 0) {
@@ -299,14 +301,14 @@ static int take_options(struct restore *restore, int argc, char **argv)
         restore->only_last = restore->only_last || at == RESTORE_LAST;
         rc = at == RESTORE_VERSION ? cli_read_version(cli, "version", &restore->version)
              : at == RESTORE_SINCE ? cli_read_time(cli, "since", &restore->since_ms)
-                                   : -1;
-        if (rc >= 0)
+                                   : DFS_OK;
+        if (rc != DFS_OK)
             return rc;
     }
     if (at == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
+        return DFS_BAD_USAGE;
     rc = cli_check_arguments(cli, 1, 1, "argument PATH");
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     if (restore->recursive && restore->version != 0)
         return cli_bad_usage(cli, "--version cannot be used with -r");
@@ -317,20 +319,20 @@ static int take_options(struct restore *restore, int argc, char **argv)
     if (restore->since_ms != 0 || restore->dry_run)
         return cli_bad_usage(cli, "--%s requires -r", restore->dry_run ? "dry-run" : "since");
     rc = cli_take_path(cli, cli->options.arguments[0], &path);
-    if (rc < 0)
+    if (rc == DFS_OK)
         (void)snprintf(restore->path, sizeof restore->path, "%s", path);
     return rc;
 }
 
-int cli_restore(int argc, char **argv)
+enum dfs_status cli_restore(int argc, char **argv)
 {
     struct restore restore = {.version = 0};
-    int rc = take_options(&restore, argc, argv);
+    enum dfs_status rc = take_options(&restore, argc, argv);
 
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     rc = cli_session_open(&restore.session, &restore.cli, true, "RESTORE");
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     rc = restore.recursive ? restore_directory(&restore) : restore_file(&restore);
     cli_session_close(&restore.session);

@@ -6,14 +6,14 @@
 #include <string.h>
 
 /* Reads in a session of its own, so that Ctrl-C ends a question that follows. */
-static int read_path(const struct cli_options *cli, const char *path, struct trash *ret_trash)
+static enum dfs_status read_path(const struct cli_options *cli, const char *path, struct trash *ret_trash)
 {
     const struct trash_query query = {.prefix = path, .path = path, .matches = trash_is_in};
     struct cli_session session;
-    int rc = cli_session_open(&session, cli, true, "TRASH");
+    enum dfs_status rc = cli_session_open(&session, cli, true, "TRASH");
 
     *ret_trash = (struct trash){.count = 0};
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     rc = trash_read(&session, &query, ret_trash);
     cli_session_close(&session);
@@ -101,32 +101,32 @@ static bool is_agreed(const struct trash *trash)
     return cli_ask(question);
 }
 
-static int purge(const struct cli_options *cli, const struct trash *trash, size_t *ret_done)
+static enum dfs_status purge(const struct cli_options *cli, const struct trash *trash, size_t *ret_done)
 {
     struct cli_session session;
-    int rc = cli_session_open(&session, cli, true, "PURGE");
+    enum dfs_status rc = cli_session_open(&session, cli, true, "PURGE");
 
-    if (rc != 0)
+    if (rc != DFS_OK)
         return rc;
     rc = trash_change(&session, cli, DFS_CLIENT_PURGE, trash, ret_done);
-    if (rc == 0)
+    if (rc == DFS_OK)
         rc = trash_purge_folders(&session, trash);
     cli_session_close(&session);
     return rc;
 }
 
-static int empty(const struct cli_options *cli, const struct trash *trash, bool yes)
+static enum dfs_status empty(const struct cli_options *cli, const struct trash *trash, bool yes)
 {
     size_t done = 0;
-    int rc = 0;
+    enum dfs_status rc = DFS_OK;
 
     if (trash->count + trash->folders_count > 0 && !yes && !is_agreed(trash))
         rc = cli_bad_usage(cli, "nothing was deleted");
     else if (trash->count + trash->folders_count > 0)
         rc = purge(cli, trash, &done);
-    if (rc == 0 && !cli->json && trash->count == 0)
+    if (rc == DFS_OK && !cli->json && trash->count == 0)
         (void)printf("0 versions deleted; %s\n", nothing(cli));
-    else if (rc == 0 && !cli->json)
+    else if (rc == DFS_OK && !cli->json)
         (void)printf("%zu version%s deleted; the data servers are freeing what no snapshot or copy shares\n", done,
                      done == 1 ? "" : "s");
     return rc;
@@ -141,7 +141,7 @@ static const struct dfs_option trash_list[] = {
     CLI_OPTIONS,
 };
 
-int cli_trash(int argc, char **argv)
+enum dfs_status cli_trash(int argc, char **argv)
 {
     char path[DFS_PATH_BYTES_MAX + 1] = "";
     struct cli_options cli;
@@ -150,27 +150,27 @@ int cli_trash(int argc, char **argv)
     bool yes = false;
     bool dry_run = false;
     int at;
-    int rc;
+    enum dfs_status rc;
 
     cli_options_init(&cli, "trash", trash_list, sizeof trash_list / sizeof trash_list[0]);
     while ((at = cli_options_next(&cli, argc, argv)) >= 0)
         *(at == TRASH_YES ? &yes : &dry_run) = true;
     if (at == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
+        return DFS_BAD_USAGE;
     rc = cli_check_arguments(&cli, 1, 2, "subcommand");
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     is_empty = cli_is(&cli, "empty") && !dry_run;
     if (is_empty)
         rc = cli_can_ask(&cli, yes, "emptying the trash deletes files permanently");
-    if (rc < 0 && cli.options.arguments_count == 2)
+    if (rc == DFS_OK && cli.options.arguments_count == 2)
         rc = cli_take_folder(&cli, cli.options.arguments[1], path);
-    if (rc >= 0)
+    if (rc != DFS_OK)
         return rc;
     rc = read_path(&cli, path, &trash);
-    if (rc == 0 && is_empty)
+    if (rc == DFS_OK && is_empty)
         rc = empty(&cli, &trash, yes);
-    else if (rc == 0)
+    else if (rc == DFS_OK)
         print_trash(&cli, &trash, dry_run ? " would be deleted" : "");
     trash_close(&trash);
     return rc;

@@ -24,7 +24,7 @@ static void warn_of_limit(struct cli_session *session, const char *path)
         struct cli_job job = {.is_done = false};
 
         job.id = dfs_start_list_quotas(session->dfs, page->next, page, cli_job_done, &job);
-        if (cli_session_end(session, &job, "RESTORE") != 0)
+        if (cli_session_end(session, &job, "RESTORE") != DFS_OK)
             break;
         for (size_t i = 0; i < page->count && found == NULL; i++)
             found = limits_trash(&page->quotas[i], path) ? &page->quotas[i] : NULL;
@@ -49,7 +49,7 @@ void trash_warn_of_gaps(struct cli_session *session, const char *path, uint64_t 
     uint64_t reach_ms = 0;
 
     session->quiet = true;
-    if (cli_session_do(session, "RESTORE", DFS_CLIENT_SPACE, NULL, take_reach, &reach_ms) == 0)
+    if (cli_session_do(session, "RESTORE", DFS_CLIENT_SPACE, NULL, take_reach, &reach_ms) == DFS_OK)
         warn_of_limit(session, path);
     session->quiet = false;
     if (reach_ms != 0 && reach_ms >= since_ms)

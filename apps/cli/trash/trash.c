@@ -74,12 +74,12 @@ static int compare(const void *a, const void *b)
     return order != 0 ? order : (left->version < right->version) - (left->version > right->version);
 }
 
-int trash_read(struct cli_session *session, const struct trash_query *query, struct trash *ret_trash)
+enum dfs_status trash_read(struct cli_session *session, const struct trash_query *query, struct trash *ret_trash)
 {
     struct dfs_m_trash page = {.prefix = dfs_text_of(query->prefix), .wants_trees = 1};
     struct reading reading = {.query = query, .trash = ret_trash};
     char what[TRANSFER_WHAT_BYTES];
-    int rc;
+    enum dfs_status rc;
 
     *ret_trash = (struct trash){.count = 0};
     (void)snprintf(what, sizeof what, "TRASH %s", query->path);
@@ -87,9 +87,9 @@ int trash_read(struct cli_session *session, const struct trash_query *query, str
         reading.next = 0;
         rc = cli_session_do(session, what, DFS_CLIENT_TRASH, &page, take_page, &reading);
         page.after = reading.next;
-    } while (rc == 0 && page.after != 0 && session->interrupts == 0);
-    if (rc == 0 && session->interrupts > 0)
-        rc = dfs_status_exit_code(DFS_ABORTED);
+    } while (rc == DFS_OK && page.after != 0 && session->interrupts == 0);
+    if (rc == DFS_OK && session->interrupts > 0)
+        rc = DFS_ABORTED;
     if (ret_trash->count > 1)
         qsort(ret_trash->versions, ret_trash->count, sizeof *ret_trash->versions, compare);
     if (ret_trash->folders_count > 1)
@@ -151,7 +151,7 @@ static void take_changed(void *ctx, const struct dfs_client_result *result)
     }
 }
 
-static int start_change(struct cli_session *session, struct transfer_job *job, void *ctx)
+static enum dfs_status start_change(struct cli_session *session, struct transfer_job *job, void *ctx)
 {
     const struct change *change = ctx;
     const struct removed *version = &change->trash->versions[job->file - change->files.files];
@@ -163,7 +163,7 @@ static int start_change(struct cli_session *session, struct transfer_job *job, v
     job->ctx = ctx;
     cli_session_start(session, &job->job, change->code,
                       change->code == DFS_CLIENT_PURGE ? (const void *)&purge : &restore, take_changed, job);
-    return 0;
+    return DFS_OK;
 }
 
 static void changed(const struct transfer_job *job, uint64_t ms, void *ctx)
@@ -176,12 +176,12 @@ static void changed(const struct transfer_job *job, uint64_t ms, void *ctx)
                                       cli_json_number(change->versions[job->file - change->files.files])));
 }
 
-int trash_change(struct cli_session *session, const struct cli_options *cli, enum dfs_client_command code,
-                 const struct trash *trash, size_t *ret_done)
+enum dfs_status trash_change(struct cli_session *session, const struct cli_options *cli, enum dfs_client_command code,
+                             const struct trash *trash, size_t *ret_done)
 {
     const bool purges = code == DFS_CLIENT_PURGE;
     struct change change = {.code = code, .cli = cli, .trash = trash, .files = {.gone_is_done = purges}};
-    int rc;
+    enum dfs_status rc;
 
     change.versions = dfs_alloc_zero_array(trash->count + 1, sizeof *change.versions);
     for (size_t i = 0; i < trash->count; i++)

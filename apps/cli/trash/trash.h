@@ -41,7 +41,7 @@ struct trash_query {
 bool trash_is_in(const char *path, const char *removed_path);
 
 /* Returns 0 or the exit code. The caller calls trash_close in both cases. */
-int trash_read(struct cli_session *session, const struct trash_query *query, struct trash *ret_trash);
+enum dfs_status trash_read(struct cli_session *session, const struct trash_query *query, struct trash *ret_trash);
 void trash_close(struct trash *trash);
 
 /* Keeps those of a trash's versions or folders for which `keep` is set; NULL keeps none. */
@@ -49,7 +49,7 @@ void trash_keep(struct removed *all, size_t *count, const bool *keep);
 
 /* Sends DFS_CLIENT_RESTORE or DFS_CLIENT_PURGE for each version, and prints failures and warnings, with --json also
  * the successes. Returns the worst exit code. */
-int trash_change(struct cli_session *session, const struct cli_options *cli, enum dfs_client_command code,
-                 const struct trash *trash, size_t *ret_done);
+enum dfs_status trash_change(struct cli_session *session, const struct cli_options *cli, enum dfs_client_command code,
+                             const struct trash *trash, size_t *ret_done);
 
 #endif

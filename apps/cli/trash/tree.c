@@ -116,14 +116,14 @@ static void start(struct cli_session *session, struct cli_job *job, enum dfs_cli
 
 struct run {
     struct cli_session *session;
-    int rc;
+    enum dfs_status rc;
     bool is_over; /* after an interruption or an outage */
 };
 
-static void note_exit(struct run *run, int rc)
+static void note_exit(struct run *run, enum dfs_status rc)
 {
     run->is_over = run->is_over || run->session->interrupts > 0;
-    run->rc = run->is_over && rc == 0 ? dfs_status_exit_code(DFS_ABORTED) : rc > run->rc ? rc : run->rc;
+    run->rc = run->is_over && rc == DFS_OK ? DFS_ABORTED : cli_worse(run->rc, rc);
 }
 
 /* A refused link is no failure, because the caller then restores a separate file. */
@@ -138,7 +138,7 @@ static void finish(struct run *run, struct cli_job *job, enum dfs_client_command
         code == DFS_CLIENT_LINK ? !is_outage : status == DFS_NOT_FOUND && code != DFS_CLIENT_RESTORE_FOLDER;
 
     (void)snprintf(what, sizeof what, "TRASH %s", path);
-    note_exit(run, is_harmless || run->is_over ? 0 : cli_session_end(run->session, job, what));
+    note_exit(run, is_harmless || run->is_over ? DFS_OK : cli_session_end(run->session, job, what));
     run->is_over = run->is_over || is_outage;
 }
 
@@ -156,7 +156,7 @@ static void send_each(struct run *run, enum dfs_client_command code, struct remo
     }
 }
 
-int trash_purge_folders(struct cli_session *session, const struct trash *trash)
+enum dfs_status trash_purge_folders(struct cli_session *session, const struct trash *trash)
 {
     struct run run = {.session = session};
 
@@ -241,8 +241,8 @@ static size_t restore_links(struct run *run, const struct cli_options *cli, stru
     return count - refused + separate;
 }
 
-int trash_restore_tree(struct cli_session *session, const struct cli_options *cli, const struct trash *trash,
-                       size_t *ret_done)
+enum dfs_status trash_restore_tree(struct cli_session *session, const struct cli_options *cli,
+                                   const struct trash *trash, size_t *ret_done)
 {
     struct removed *plan = dfs_alloc_zero_array(trash->count + 1, sizeof *plan); /* borrows the texts */
     struct run run = {.session = session};
@@ -254,7 +254,7 @@ int trash_restore_tree(struct cli_session *session, const struct cli_options *cl
     send_each(&run, DFS_CLIENT_RESTORE_FOLDER, trash->folders, trash->folders_count);
     *ret_done = restore_files(&run, cli, plan, files);
     *ret_done += restore_links(&run, cli, plan + files, trash->count - files);
-    if (run.rc == 0)
+    if (run.rc == DFS_OK)
         send_each(&run, DFS_CLIENT_SET_ATTRIBUTES, trash->folders, trash->folders_count);
     dfs_free(plan);
     return run.rc;

@@ -141,7 +141,7 @@ enum dfs_status making_secrets(const char *directory, struct dfs_why *ret_why)
     _exit(127);
 }
 
-int making_run(const char *name, const char *const arguments[], const char *input)
+enum dfs_status making_run(const char *name, const char *const arguments[], const char *input)
 {
     char *program = dfs_program_path(name);
     char *argv[ARGUMENTS_MAX] = {program};
@@ -171,7 +171,11 @@ int making_run(const char *name, const char *const arguments[], const char *inpu
         (void)close(ends[0]);
     while (argc-- > 0)
         dfs_free(argv[argc]);
-    return pid > 0 && WIFEXITED(code) ? WEXITSTATUS(code) : 127;
+    if (pid < 0 || !WIFEXITED(code))
+        return DFS_IO;
+    if (WEXITSTATUS(code) == dfs_status_exit_code(DFS_BAD_CONFIG))
+        return DFS_BAD_CONFIG;
+    return WEXITSTATUS(code) == 0 ? DFS_OK : DFS_IO;
 }
 
 void making_show_ca(const struct dfs_cert *ca, struct dfs_cert *cert)

@@ -47,8 +47,8 @@ void making_secret(char ret_text[DFS_SECRET_TEXT_BYTES]);
 enum dfs_status making_secrets(const char *directory, struct dfs_why *ret_why);
 
 /* Runs a program of dfs and waits for its end. `input` is its standard input; NULL: none. Its messages go to standard error.
- * Returns the exit code; 127: it could not be started. */
-int making_run(const char *name, const char *const arguments[], const char *input);
+ * BAD_CONFIG: it has refused its arguments or its configuration. IO: it has failed otherwise. */
+enum dfs_status making_run(const char *name, const char *const arguments[], const char *input);
 
 /* Appends the CA's certificate to `cert`, so that its server shows the CA to hosts that know only the fingerprint. */
 void making_show_ca(const struct dfs_cert *ca, struct dfs_cert *cert);
