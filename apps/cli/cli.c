@@ -16,15 +16,13 @@
 #include <time.h>
 #include <unistd.h>
 
-#define ZONE_OFFSET_S_LIMIT (24L * 3600)
-
 /* Options ---------------------------------------------------------------------------------------------------------- */
 
-enum dfs_status cli_bad_usage(const struct cli_options *cli, const char *format, ...)
+enum dfs_status cli_bad_usage(const struct cli *cli, const char *format, ...)
 {
     va_list arguments;
 
-    (void)fprintf(stderr, "dfs: %s: ", cli->command);
+    (void)fprintf(stderr, "dfs: %s: ", cli->command->name);
     va_start(arguments, format);
     (void)vfprintf(stderr, format, arguments);
     va_end(arguments);
@@ -32,7 +30,7 @@ enum dfs_status cli_bad_usage(const struct cli_options *cli, const char *format,
     return DFS_BAD_USAGE;
 }
 
-enum dfs_status cli_read_version(const struct cli_options *cli, const char *option, uint64_t *ret_version)
+enum dfs_status cli_read_version(const struct cli *cli, const char *option, uint64_t *ret_version)
 {
     int64_t version = 0;
 
@@ -43,7 +41,7 @@ enum dfs_status cli_read_version(const struct cli_options *cli, const char *opti
     return DFS_OK;
 }
 
-enum dfs_status cli_read_word(const struct cli_options *cli, const char *option, const char *words, int *ret_word)
+enum dfs_status cli_read_word(const struct cli *cli, const char *option, const char *words, int *ret_word)
 {
     const int word = dfs_words_find(words, cli->options.value);
 
@@ -54,52 +52,7 @@ enum dfs_status cli_read_word(const struct cli_options *cli, const char *option,
     return DFS_OK;
 }
 
-/* Reads "Z", "+01", "+0100" or "+01:00", with or without a space before it. Returns false if `text` is anything else. */
-static bool read_zone(const char *text, long *ret_offset_s)
-{
-    struct tm zone = {.tm_gmtoff = 0};
-    const char *end = strptime(text, "%z", &zone);
-
-    *ret_offset_s = zone.tm_gmtoff;
-    return end != NULL && *end == '\0' && labs(zone.tm_gmtoff) < ZONE_OFFSET_S_LIMIT;
-}
-
-static enum dfs_status read_time(const struct cli_options *cli, const char *option, bool is_signed,
-                                 struct timespec *ret_time)
-{
-    static const char *const formats[] = {"%Y-%m-%d %H:%M:%S", "%Y-%m-%dT%H:%M:%S", "%Y-%m-%d %H:%M", "%Y-%m-%d"};
-    const char *end = NULL;
-    size_t tried = 0;
-    uint64_t ms = 0;
-    struct tm tm;
-
-    while (end == NULL && tried < sizeof formats / sizeof formats[0]) {
-        tm = (struct tm){.tm_isdst = -1};
-        end = strptime(cli->options.value, formats[tried++], &tm);
-    }
-    if (end != NULL && tried <= 2 && *end == '.' && end[1] != '\0') {
-        end++;
-        for (uint64_t unit = 100; unit > 0 && *end >= '0' && *end <= '9'; unit /= 10)
-            ms += unit * (uint64_t)(*end++ - '0');
-    }
-    const int day = tm.tm_mday; /* mktime would take February 31 for a day in March */
-    const bool has_clock = tried < sizeof formats / sizeof formats[0];
-    long offset_s = 0;
-    const bool has_zone = end != NULL && has_clock && read_zone(end, &offset_s);
-    const time_t seconds = has_zone ? timegm(&tm) - offset_s : mktime(&tm);
-    const bool is_parsed = end != NULL && (*end == '\0' || has_zone);
-    const bool is_in_range = (seconds >= 0 || is_signed) && tm.tm_mday == day;
-
-    if (!is_parsed || !is_in_range)
-        return cli_bad_usage(cli,
-                             "--%s: invalid time \"%s\": expected \"2026-03-01\", \"2026-03-01 12:00:00\" or "
-                             "\"2026-03-01 12:00:00.250+01:00\"",
-                             option, dfs_quote_text(cli->options.value).text);
-    *ret_time = (struct timespec){.tv_sec = seconds, .tv_nsec = (long)(ms * DFS_MILLISECONDS)};
-    return DFS_OK;
-}
-
-enum dfs_status cli_read_time(const struct cli_options *cli, const char *option, uint64_t *ret_ms)
+enum dfs_status cli_read_time(const struct cli *cli, const char *option, uint64_t *ret_ms)
 {
     struct timespec time = {0};
     int64_t ago_ns = 0;
@@ -110,22 +63,22 @@ enum dfs_status cli_read_time(const struct cli_options *cli, const char *option,
         *ret_ms = (now - dfs_min(now, (uint64_t)ago_ns)) / DFS_MILLISECONDS;
         return DFS_OK;
     }
-    const enum dfs_status rc = read_time(cli, option, false, &time);
+    const enum dfs_status rc = cli_parse_time(cli, option, cli->options.value, false, &time);
 
     *ret_ms = (uint64_t)time.tv_sec * 1000 + (uint64_t)time.tv_nsec / DFS_MILLISECONDS;
     return rc;
 }
 
-enum dfs_status cli_read_mtime(const struct cli_options *cli, const char *option, uint64_t *ret_ns)
+enum dfs_status cli_read_mtime(const struct cli *cli, const char *option, uint64_t *ret_ns)
 {
     struct timespec time = {0};
-    const enum dfs_status rc = read_time(cli, option, true, &time);
+    const enum dfs_status rc = cli_parse_time(cli, option, cli->options.value, true, &time);
 
     *ret_ns = dfs_local_time_ns(&time);
     return rc;
 }
 
-enum dfs_status cli_read_parallel(struct cli_options *cli)
+enum dfs_status cli_read_parallel(struct cli *cli)
 {
     struct dfs_settings settings;
     struct dfs_why why;
@@ -137,21 +90,20 @@ enum dfs_status cli_read_parallel(struct cli_options *cli)
     return DFS_OK;
 }
 
-enum dfs_status cli_check_arguments(const struct cli_options *cli, int min, int max, const char *what)
+enum dfs_status cli_check_arguments(const struct cli *cli, int min, int max, const char *what)
 {
     const char *name = cli_running()->command->name;
     const char *usage = cli_running()->command->usage;
 
-    if (cli->options.arguments_count < min)
+    if (cli->operands_count < min)
         return cli_bad_usage(cli, "missing %s; usage: dfs %s %s", what, name, usage);
-    if (cli->options.arguments_count > max)
+    if (cli->operands_count > max)
         return cli_bad_usage(cli, "unexpected argument \"%s\"; usage: dfs %s%s%s",
-                             dfs_quote_text(cli->options.arguments[max]).text, name, usage[0] != '\0' ? " " : "",
-                             usage);
+                             dfs_quote_text(cli->operands[max]).text, name, usage[0] != '\0' ? " " : "", usage);
     return DFS_OK;
 }
 
-enum dfs_status cli_can_ask(const struct cli_options *cli, bool yes, const char *what)
+enum dfs_status cli_can_ask(const struct cli *cli, bool yes, const char *what)
 {
     if (yes || isatty(STDIN_FILENO) == 1)
         return DFS_OK;
@@ -192,7 +144,7 @@ void cli_nearest_path(const char *path, char ret_near[DFS_PATH_BYTES_MAX + 1])
     ret_near[length] = '\0';
 }
 
-enum dfs_status cli_take_path(const struct cli_options *cli, const char *typed, const char **ret_path)
+enum dfs_status cli_take_path(const struct cli *cli, const char *typed, const char **ret_path)
 {
     const char *path = cli_path(typed);
     const size_t bytes = strlen(path);
@@ -205,7 +157,7 @@ enum dfs_status cli_take_path(const struct cli_options *cli, const char *typed, 
     if (bytes > DFS_PATH_BYTES_MAX) {
         (void)snprintf(words, sizeof words, "\"%s\": path too long: the limit is %d bytes, and it has %zu",
                        dfs_quote_text(path).text, DFS_PATH_BYTES_MAX, bytes);
-        return cli_fail(cli->command, DFS_TOO_LARGE, words);
+        return cli_fail(cli->command->name, DFS_TOO_LARGE, words);
     }
     cli_nearest_path(path, near);
     if (strcmp(near, path) != 0 && meta_path_is_valid(near, strlen(near)))
@@ -217,8 +169,7 @@ enum dfs_status cli_take_path(const struct cli_options *cli, const char *typed, 
                          dfs_quote_text(path).text);
 }
 
-enum dfs_status cli_take_folder(const struct cli_options *cli, const char *typed,
-                                char ret_folder[DFS_PATH_BYTES_MAX + 1])
+enum dfs_status cli_take_folder(const struct cli *cli, const char *typed, char ret_folder[DFS_PATH_BYTES_MAX + 1])
 {
     const char *path = cli_path(typed);
     size_t bytes = strlen(path);
@@ -238,7 +189,7 @@ enum dfs_status cli_take_folder(const struct cli_options *cli, const char *typed
     return rc;
 }
 
-enum dfs_status cli_take_entry(const struct cli_options *cli, const char *typed, char ret_path[DFS_PATH_BYTES_MAX + 2])
+enum dfs_status cli_take_entry(const struct cli *cli, const char *typed, char ret_path[DFS_PATH_BYTES_MAX + 2])
 {
     const size_t bytes = strlen(typed);
     const enum dfs_status rc = cli_take_folder(cli, typed, ret_path);

@@ -9,6 +9,7 @@
 #define DFS_APPS_CLI_CLI_H
 
 #include "apps/cli/commands.h"
+#include "apps/cli/declare.h"
 #include "apps/lib/profile.h"
 #include "apps/options/options.h"
 #include "core/client/client.h"
@@ -98,7 +99,7 @@ struct cli_running {
     const struct cli_command *command; /* NULL: none has read its options */
     const char *absent;                /* explains NOT_FOUND; may be NULL */
 };
-const struct cli_running *cli_running(void);
+struct cli_running *cli_running(void);
 
 /* Options ---------------------------------------------------------------------------------------------------------- */
 
@@ -115,9 +116,27 @@ enum { CLI_OPTION_PROFILE, CLI_OPTION_JSON, CLI_OPTION_HELP, CLI_OPTIONS_COMMON 
 #define CLI_OPTION_PARALLEL \
     {"parallel", 0, "N", "number of blocks to transfer concurrently; default: the profile's setting"}
 
-struct cli_options {
+struct cli_session {
+    struct dfs_profile profile;
+    struct dfs *dfs;
+    unsigned interrupts;
+    bool cancelled;
+    sigset_t ignored;          /* signals that the process was started without, as by nohup */
+    bool quiet;                /* cli_session_end prints no failures */
+    dfs_time_ns trouble_since; /* auth or metadata cannot be reached; 0: not known */
+    struct dfs_fault fault;    /* of the last call that cli_session_end has ended */
+    uint64_t advances;         /* dfs_client_advances at the last poll */
+    dfs_time_ns advanced_at;   /* when that changed */
+    dfs_time_ns reported_at;   /* when waiting was last reported; 0: never */
+};
+
+/* What the driver gives to a command. */
+struct cli {
+    const struct cli_command *command;
+    char **operands; /* without the name of a subcommand */
+    int operands_count;
+    struct cli_session session; /* see cli_connect */
     struct dfs_options options;
-    const char *command;
     const char *subcommand; /* as the table spells it, once all options are read; "": none */
     uint32_t given;         /* a bit for each position in the list of options */
     char program[48];       /* "dfs: put" */
@@ -128,35 +147,42 @@ struct cli_options {
 };
 
 /* The subcommand of `dfs meta`, whose options have been read. */
-enum dfs_status cli_meta_leader(const struct cli_options *cli);
+enum dfs_status cli_meta_leader(const struct cli *cli);
 
 /* `list` ends with CLI_OPTIONS. */
-void cli_options_init(struct cli_options *cli, const char *command, const struct dfs_option *list, size_t count);
+void cli_options_init(struct cli *cli, const char *command, const struct dfs_option *list, size_t count);
 
 /* Like dfs_options_next, but handles the common options itself. Returns DFS_OPTIONS_END, DFS_OPTIONS_BAD, or the
  * position of an option of this command. --help prints the help and ends the process. For a group, DFS_OPTIONS_END also
  * means that the first argument, if any, is a subcommand to which all given options apply. */
-int cli_options_next(struct cli_options *cli, int argc, char **argv);
-bool cli_is(const struct cli_options *cli, const char *subcommand);
+int cli_options_next(struct cli *cli, int argc, char **argv);
+bool cli_is(const struct cli *cli, const char *subcommand);
 
 /* Prints "dfs: COMMAND: ..." and returns exit code 2. */
-enum dfs_status cli_bad_usage(const struct cli_options *cli, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+enum dfs_status cli_bad_usage(const struct cli *cli, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 /* These read the value of the option that was found last, whose name is `option`. They return -1, or the exit code
  * after printing what is wrong. */
-enum dfs_status cli_read_version(const struct cli_options *cli, const char *option, uint64_t *ret_version);
+enum dfs_status cli_read_version(const struct cli *cli, const char *option, uint64_t *ret_version);
 /* Finds the value among `words`, such as "sync|async", and returns its position. */
-enum dfs_status cli_read_word(const struct cli_options *cli, const char *option, const char *words, int *ret_word);
+enum dfs_status cli_read_word(const struct cli *cli, const char *option, const char *words, int *ret_word);
 /* Reads a local time as cli_time prints it, or a duration before now. */
-enum dfs_status cli_read_time(const struct cli_options *cli, const char *option, uint64_t *ret_ms);
+enum dfs_status cli_read_time(const struct cli *cli, const char *option, uint64_t *ret_ms);
 /* Reads a local time, which may be before 1970. */
-enum dfs_status cli_read_mtime(const struct cli_options *cli, const char *option, uint64_t *ret_ns);
+enum dfs_status cli_read_mtime(const struct cli *cli, const char *option, uint64_t *ret_ns);
 /* Reads --parallel N into `parallel`. */
-enum dfs_status cli_read_parallel(struct cli_options *cli);
+enum dfs_status cli_read_parallel(struct cli *cli);
 
 /* Returns -1 when there are from min to max arguments, otherwise the exit code. `what` names them: "a path". */
-enum dfs_status cli_check_arguments(const struct cli_options *cli, int min, int max, const char *what);
+enum dfs_status cli_check_arguments(const struct cli *cli, int min, int max, const char *what);
+
+/* For operands whose number depends on the options. `what`: "argument PATH". Both return BAD_USAGE. */
+enum dfs_status cli_refuse_missing(const struct cli *cli, const char *what);
+enum dfs_status cli_refuse_surplus(const struct cli *cli, const char *operand);
+
+/* Reads the value of --`option` as a local time. With `is_signed`, it may be before 1970. */
+enum dfs_status cli_parse_time(const struct cli *cli, const char *option, const char *value, bool is_signed,
+                               struct timespec *ret_time);
 
 /* A path in the cluster, or a prefix of one, without leading slashes. Points into `typed`. */
 const char *cli_path(const char *typed);
@@ -166,35 +192,21 @@ void cli_nearest_path(const char *path, char ret_near[DFS_PATH_BYTES_MAX + 1]);
 
 /* Like cli_path, but checks that it is a valid path. Returns -1, or the exit code after printing the nearest valid
  * path. */
-enum dfs_status cli_take_path(const struct cli_options *cli, const char *typed, const char **ret_path);
+enum dfs_status cli_take_path(const struct cli *cli, const char *typed, const char **ret_path);
 
 /* Reads the path of a folder, "" for the whole cluster: "a", "/a/" and "a/" are the same. Returns as cli_take_path. */
-enum dfs_status cli_take_folder(const struct cli_options *cli, const char *typed,
-                                char ret_folder[DFS_PATH_BYTES_MAX + 1]);
+enum dfs_status cli_take_folder(const struct cli *cli, const char *typed, char ret_folder[DFS_PATH_BYTES_MAX + 1]);
 
 /* The same for whatever may have attributes. A file and a folder may have the same path: a '/' at the end says that the folder is meant, and stays. */
-enum dfs_status cli_take_entry(const struct cli_options *cli, const char *typed, char ret_path[DFS_PATH_BYTES_MAX + 2]);
+enum dfs_status cli_take_entry(const struct cli *cli, const char *typed, char ret_path[DFS_PATH_BYTES_MAX + 2]);
 
 /* Commands that cannot be undone, or change much, ask first. Returns -1 when that is possible or not needed (`yes`),
  * otherwise the exit code: there is no terminal to ask on. `what`: "this removes files". */
-enum dfs_status cli_can_ask(const struct cli_options *cli, bool yes, const char *what);
+enum dfs_status cli_can_ask(const struct cli *cli, bool yes, const char *what);
 /* Prints the question and reads the answer. No session may be open, so that Ctrl-C ends the program. */
 bool cli_ask(const char *question);
 
 /* Sessions --------------------------------------------------------------------------------------------------------- */
-
-struct cli_session {
-    struct dfs_profile profile;
-    struct dfs *dfs;
-    unsigned interrupts;
-    bool cancelled;
-    sigset_t ignored;          /* signals that the process was started without, as by nohup */
-    bool quiet;                /* cli_session_end prints no failures */
-    dfs_time_ns trouble_since; /* auth or metadata cannot be reached; 0: not known */
-    uint64_t advances;         /* dfs_client_advances at the last poll */
-    dfs_time_ns advanced_at;   /* when that changed */
-    dfs_time_ns reported_at;   /* when waiting was last reported; 0: never */
-};
 
 /* One call of the library. */
 struct cli_job {
@@ -212,9 +224,12 @@ struct cli_job {
  */
 void cli_job_done(void *ctx, struct dfs_result *result);
 
+/* Opens cli->session with a login, unless it is open. The driver closes it. A failure is printed, and begins with `what`. */
+enum dfs_status cli_connect(struct cli *cli, const char *what);
+
 /* Reads the profile; connects to nothing yet. With `wants_token`, the session logs in as the profile says when that is needed. Returns 0, or the exit code
  * after printing a failure, which begins with `what` ("PUT a/b"). */
-enum dfs_status cli_session_open(struct cli_session *session, const struct cli_options *cli, bool wants_token,
+enum dfs_status cli_session_open(struct cli_session *session, const struct cli *cli, bool wants_token,
                                  const char *what);
 /* The same with an account that the caller has filled in, and closes. It prints nothing. */
 struct lib_account;

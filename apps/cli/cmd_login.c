@@ -94,8 +94,7 @@ struct found {
     char *ca;
 };
 
-static enum dfs_status find_cluster(const struct cli_options *cli, const char *given[LOGIN_OPTIONS],
-                                    struct found *found)
+static enum dfs_status find_cluster(const struct cli *cli, const char *given[LOGIN_OPTIONS], struct found *found)
 {
     struct dfs_ca_fetched fetched = {.certificate = NULL};
     uint8_t fingerprint[DFS_FINGERPRINT_BYTES];
@@ -179,7 +178,7 @@ enum dfs_status cli_login(int argc, char **argv)
     const char *given[LOGIN_OPTIONS] = {NULL};
     char password[DFS_PASSWORD_BYTES_MAX + 1] = "";
     struct cli_session session;
-    struct cli_options cli;
+    struct cli cli;
     struct dfs_why why;
     struct found found = {.ca = NULL};
     struct dfs_address_list list;
@@ -197,7 +196,7 @@ enum dfs_status cli_login(int argc, char **argv)
     rc = cli_check_arguments(&cli, 1, 1, "argument USER");
     if (rc != DFS_OK)
         return rc;
-    user = cli.options.arguments[0];
+    user = cli.operands[0];
     if (user[0] == '\0' || strlen(user) > DFS_USER_BYTES_MAX)
         return cli_bad_usage(&cli, "the user name must be 1 to %d bytes long", DFS_USER_BYTES_MAX);
     if (given[LOGIN_AUTH] != NULL && dfs_address_list_read(given[LOGIN_AUTH], &list, &why) != DFS_OK)
@@ -245,7 +244,7 @@ enum dfs_status cli_login(int argc, char **argv)
 static const struct dfs_option common_list[] = {CLI_OPTIONS};
 
 /* Reads options and profile of a command that only reads the profile; -1: go on. */
-static enum dfs_status open_profile(struct cli_options *cli, const char *name, int argc, char **argv,
+static enum dfs_status open_profile(struct cli *cli, const char *name, int argc, char **argv,
                                     struct dfs_profile *profile)
 {
     struct dfs_conf_error error;
@@ -272,7 +271,7 @@ static enum dfs_status open_profile(struct cli_options *cli, const char *name, i
 enum dfs_status cli_logout(int argc, char **argv)
 {
     struct dfs_profile profile = {.file = NULL};
-    struct cli_options cli;
+    struct cli cli;
     struct dfs_why why;
     enum dfs_status status;
     enum dfs_status rc = open_profile(&cli, "logout", argc, argv, &profile);
@@ -327,7 +326,7 @@ static bool certificate_fingerprint(const struct dfs_profile *profile, char ret_
 enum dfs_status cli_whoami(int argc, char **argv)
 {
     struct dfs_profile profile = {.file = NULL};
-    struct cli_options cli;
+    struct cli cli;
     char hex[2 * DFS_FINGERPRINT_BYTES + 1] = "";
     char until[CLI_TIME_BYTES];
     const char *user;

@@ -95,7 +95,7 @@ static enum dfs_status unmount(const char *place, bool is_lazy, const struct mou
 enum dfs_status cli_umount(int argc, char **argv)
 {
     struct mount_entry entry;
-    struct cli_options cli;
+    struct cli cli;
     bool is_lazy = false;
     struct dfs_why why;
     char *place;
@@ -108,7 +108,7 @@ enum dfs_status cli_umount(int argc, char **argv)
     rc = at == DFS_OPTIONS_BAD ? DFS_BAD_USAGE : cli_check_arguments(&cli, 1, 1, "argument MOUNTPOINT");
     if (rc != DFS_OK)
         return rc;
-    place = mount_place(cli.options.arguments[0], &why);
+    place = mount_place(cli.operands[0], &why);
     if (place == NULL)
         return cli_bad_usage(&cli, "%s", why.text);
     if (!mount_find(place, &entry) || !entry.is_dfs)

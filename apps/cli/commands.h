@@ -3,6 +3,7 @@
 #define DFS_APPS_CLI_COMMANDS_H
 
 #include "apps/options/options.h"
+#include "core/base/status.h"
 #include "core/conf/words.h"
 
 /*
@@ -10,8 +11,9 @@
  * group's function runs it, with those of the group's options that `options` names.
  */
 struct cli_command {
-    const char *name;  /* "put", "node drain" */
-    const char *usage; /* what follows "dfs NAME " */
+    const struct cli_handler *handler; /* nullptr: a group that has no use of its own */
+    const char *name;                  /* "put", "node drain" */
+    const char *usage;                 /* what follows "dfs NAME " */
     const char *help;
     enum dfs_status (*run)(int argc, char **argv); /* argv[0] is the last word of the name; returns the exit code */
     const char *absent;                            /* explains NOT_FOUND; NULL: the status's own text */
@@ -28,9 +30,13 @@ struct cli_command {
 
 /* These return NULL if there is none. */
 const struct cli_command *cli_find(const char *name);
+/* The first subcommand of a group, or the one after a subcommand. */
+const struct cli_command *cli_next_subcommand(const struct cli_command *row);
 /* `word` may also be a synonym: ls for list, or rm and delete for remove. */
 const struct cli_command *cli_find_subcommand(const struct cli_command *group, const char *word);
 
+/* A command that is no subcommand is its own group. */
+const struct cli_command *cli_group_of(const struct cli_command *command);
 bool cli_is_group(const struct cli_command *command);
 const char *cli_last_word(const struct cli_command *command);
 bool cli_has_option(const struct cli_command *subcommand, const char *name);

@@ -9,7 +9,7 @@
 
 static struct cli_running running;
 
-const struct cli_running *cli_running(void)
+struct cli_running *cli_running(void)
 {
     return &running;
 }
@@ -23,28 +23,27 @@ static void set_running(const struct cli_command *command)
     running.absent = cli_find(group)->absent;
 }
 
-void cli_options_init(struct cli_options *cli, const char *command, const struct dfs_option *list, size_t count)
+void cli_options_init(struct cli *cli, const char *command, const struct dfs_option *list, size_t count)
 {
     DFS_ASSERT(count >= CLI_OPTIONS_COMMON && cli_find(command) != NULL);
-    *cli = (struct cli_options){.command = command, .subcommand = ""};
+    *cli = (struct cli){.command = cli_find(command), .subcommand = ""};
     (void)snprintf(cli->program, sizeof cli->program, "dfs: %s", command);
     cli->options = (struct dfs_options){.program = cli->program, .list = list, .count = count};
     set_running(cli_find(command));
 }
 
-bool cli_is(const struct cli_options *cli, const char *subcommand)
+bool cli_is(const struct cli *cli, const char *subcommand)
 {
     return strcmp(cli->subcommand, subcommand) == 0;
 }
 
-static const struct cli_command *typed_subcommand(const struct cli_options *cli)
+static const struct cli_command *typed_subcommand(const struct cli *cli)
 {
-    return cli->options.arguments_count > 0 ? cli_find_subcommand(cli_find(cli->command), cli->options.arguments[0])
-                                            : NULL;
+    return cli->options.arguments_count > 0 ? cli_find_subcommand(cli->command, cli->options.arguments[0]) : NULL;
 }
 
 /* For many Linux commands, -h means something else, so it must not look like success beside arguments. */
-[[noreturn]] static void show_help(struct cli_options *cli, int argc, char **argv)
+[[noreturn]] static void show_help(struct cli *cli, int argc, char **argv)
 {
     const bool is_letter = cli->options.is_letter;
     enum dfs_status rc = DFS_OK;
@@ -54,14 +53,13 @@ static const struct cli_command *typed_subcommand(const struct cli_options *cli)
     const struct cli_command *subcommand = typed_subcommand(cli);
     const bool is_shared = subcommand != NULL && subcommand->run == NULL;
 
-    cli_print_help(is_shared ? subcommand : cli_find(cli->command), cli->options.list, cli->options.count,
-                   CLI_OPTIONS_COMMON);
+    cli_print_help(is_shared ? subcommand : cli->command, cli->options.list, cli->options.count, CLI_OPTIONS_COMMON);
     if (is_letter && cli->options.arguments_count > (subcommand != NULL))
         rc = cli_bad_usage(cli, "-h only shows the help; nothing was done");
     exit(dfs_output_end("dfs", cli_exit_code(rc)));
 }
 
-static bool check_options(const struct cli_options *cli, const struct cli_command *subcommand)
+static bool check_options(const struct cli *cli, const struct cli_command *subcommand)
 {
     for (size_t i = 0; i + CLI_OPTIONS_COMMON < cli->options.count; i++) {
         const char *name = cli->options.list[i].name;
@@ -75,9 +73,9 @@ static bool check_options(const struct cli_options *cli, const struct cli_comman
 }
 
 /* false: the reason was printed. */
-static bool take_subcommand(struct cli_options *cli)
+static bool take_subcommand(struct cli *cli)
 {
-    const struct cli_command *group = cli_find(cli->command);
+    const struct cli_command *group = cli->command;
     const char *word = cli->options.arguments_count > 0 ? cli->options.arguments[0] : group->fallback;
     const struct cli_command *subcommand = word != NULL ? cli_find_subcommand(group, word) : NULL;
 
@@ -98,7 +96,7 @@ static bool take_subcommand(struct cli_options *cli)
     return false;
 }
 
-static bool check_empty(const struct cli_options *cli)
+static bool check_empty(const struct cli *cli)
 {
     for (int i = 0; running.command->refuses_empty && i < cli->options.arguments_count; i++) {
         if (cli->options.arguments[i][0] == '\0') {
@@ -109,7 +107,7 @@ static bool check_empty(const struct cli_options *cli)
     return true;
 }
 
-int cli_options_next(struct cli_options *cli, int argc, char **argv)
+int cli_options_next(struct cli *cli, int argc, char **argv)
 {
     const int first = (int)cli->options.count - CLI_OPTIONS_COMMON;
     int at;
@@ -128,13 +126,15 @@ int cli_options_next(struct cli_options *cli, int argc, char **argv)
         if (strcmp(cli->options.list[at].name, "version") == 0)
             running.absent = "no such file or version; see dfs versions";
     }
+    cli->operands = cli->options.arguments;
+    cli->operands_count = cli->options.arguments_count;
     return at == DFS_OPTIONS_END && !(take_subcommand(cli) && check_empty(cli)) ? DFS_OPTIONS_BAD : at;
 }
 
 enum dfs_status cli_group(int argc, char **argv)
 {
     static const struct dfs_option list[] = {CLI_OPTIONS};
-    struct cli_options cli;
+    struct cli cli;
 
     cli_options_init(&cli, argv[0], list, sizeof list / sizeof list[0]);
     const int at = cli_options_next(&cli, argc, argv);

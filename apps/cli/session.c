@@ -81,8 +81,8 @@ enum dfs_status cli_session_connect(struct cli_session *session, struct lib_acco
 }
 
 /* Prints why there is no connection. */
-static enum dfs_status open_account(struct cli_session *session, struct lib_account *account,
-                                    const struct cli_options *cli, bool wants_token, const char *what)
+static enum dfs_status open_account(struct cli_session *session, struct lib_account *account, const struct cli *cli,
+                                    bool wants_token, const char *what)
 {
     const struct dfs_connect_options options = {
         .size = sizeof options, .profile = cli->profile, .parallel = (uint32_t)cli->parallel};
@@ -111,8 +111,7 @@ static enum dfs_status open_account(struct cli_session *session, struct lib_acco
     return status;
 }
 
-enum dfs_status cli_session_open(struct cli_session *session, const struct cli_options *cli, bool wants_token,
-                                 const char *what)
+enum dfs_status cli_session_open(struct cli_session *session, const struct cli *cli, bool wants_token, const char *what)
 {
     if (wants_token && !cli_running()->command->needs_login && cli_host_session_is_default(cli, SERVICE_CONFIG_DIR))
         return cli_host_session_administer(SERVICE_CONFIG_DIR, cli->deadline, what, session);
@@ -128,6 +127,13 @@ enum dfs_status cli_session_open(struct cli_session *session, const struct cli_o
     if (rc != DFS_OK)
         cli_session_close(session);
     return rc;
+}
+
+enum dfs_status cli_connect(struct cli *cli, const char *what)
+{
+    if (cli->session.dfs != nullptr)
+        return DFS_OK;
+    return cli_session_open(&cli->session, cli, true, what);
 }
 
 void cli_session_close(struct cli_session *session)
@@ -231,6 +237,7 @@ enum dfs_status cli_session_end(struct cli_session *session, struct cli_job *job
     const struct dfs_fault *fault = &job->result.fault;
 
     cli_session_wait(session, job);
+    session->fault = *fault;
     if (fault->status != DFS_OK && !session->quiet)
         (void)cli_fail(what, fault->status, fault->words);
     if (fault->status == DFS_UNREACHABLE && !session->quiet)

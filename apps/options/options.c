@@ -66,11 +66,14 @@ static bool is_recursive(const struct dfs_option *option)
 int dfs_options_next(struct dfs_options *options, int argc, char **argv)
 {
     struct option longs[DFS_OPTIONS_MAX + 1] = {0};
-    char shorts[2 * DFS_OPTIONS_MAX + 3] = ":";
-    size_t used = 1;
+    char shorts[2 * DFS_OPTIONS_MAX + 4];
+    size_t used = 0;
     int found;
 
     DFS_ASSERT(options->count <= DFS_OPTIONS_MAX);
+    if (options->stops_early)
+        shorts[used++] = '+';
+    shorts[used++] = ':';
     for (size_t i = 0; i < options->count; i++) {
         const struct dfs_option *option = &options->list[i];
 
@@ -99,7 +102,8 @@ int dfs_options_next(struct dfs_options *options, int argc, char **argv)
         return DFS_OPTIONS_END;
     }
     if (found == '?' || found == ':') {
-        refuse(options, argv[optind - 1], found == ':');
+        if (!options->is_quiet)
+            refuse(options, argv[optind - 1], found == ':');
         return DFS_OPTIONS_BAD;
     }
     for (size_t i = 0; i < options->count; i++)

@@ -32,6 +32,8 @@ struct dfs_options {
     const char *program; /* begins the line of a mistake */
     const struct dfs_option *list;
     size_t count;
+    bool is_quiet;     /* a mistake is not printed */
+    bool stops_early;  /* the first argument ends the options */
     const char *value; /* of the option just found */
     bool is_letter;    /* that option was given in its short form */
     char **arguments;

@@ -36,7 +36,7 @@ struct command {
 
 /* Arguments. These return -1, or the exit code. -------------------------------------------------------------------- */
 
-static enum dfs_status refuse_name(const struct cli_options *cli, const char *name)
+static enum dfs_status refuse_name(const struct cli *cli, const char *name)
 {
     static const char *const files[] = {"auth.json", "meta.json", "the data servers' files", "client profiles"};
     const unsigned roles = strcmp(name, "require_sealed") == 0 ? DFS_FOR_CLIENT : dfs_config_key_roles(name);
@@ -56,8 +56,7 @@ static enum dfs_status refuse_name(const struct cli_options *cli, const char *na
     return rc;
 }
 
-static enum dfs_status take_name(const struct cli_options *cli, const char *typed, size_t count,
-                                 struct command *command)
+static enum dfs_status take_name(const struct cli *cli, const char *typed, size_t count, struct command *command)
 {
     char name[DFS_QUOTED_BYTES] = "";
 
@@ -82,16 +81,16 @@ static enum dfs_status parse_value(struct command *command, const char *typed, s
 }
 
 /* NAME VALUE or NAME=VALUE. The value may be several words. */
-static enum dfs_status take_assignment(const struct cli_options *cli, struct command *command)
+static enum dfs_status take_assignment(const struct cli *cli, struct command *command)
 {
     struct dfs_conf_text text = {0};
     struct dfs_why why;
 
-    if (cli->options.arguments_count < 2)
+    if (cli->operands_count < 2)
         return cli_bad_usage(cli, "missing arguments NAME and VALUE");
-    dfs_conf_text_add(&text, "%s ", cli->options.arguments[1]);
-    for (int i = 2; i < cli->options.arguments_count; i++)
-        dfs_conf_text_add(&text, "%s ", cli->options.arguments[i]);
+    dfs_conf_text_add(&text, "%s ", cli->operands[1]);
+    for (int i = 2; i < cli->operands_count; i++)
+        dfs_conf_text_add(&text, "%s ", cli->operands[i]);
     const size_t count = strcspn(text.bytes, " =");
     const char *value = text.bytes + count + strspn(text.bytes + count, " =");
     text.bytes[text.count - 1] = '\0'; /* the last blank */
@@ -106,7 +105,7 @@ static enum dfs_status take_assignment(const struct cli_options *cli, struct com
     return rc;
 }
 
-static enum dfs_status take_arguments(const struct cli_options *cli, struct command *command)
+static enum dfs_status take_arguments(const struct cli *cli, struct command *command)
 {
     const int verb = dfs_words_find(VERBS, cli->subcommand);
 
@@ -117,7 +116,7 @@ static enum dfs_status take_arguments(const struct cli_options *cli, struct comm
         return take_assignment(cli, command);
     const enum dfs_status rc = cli_check_arguments(cli, 2, 2, "argument NAME");
 
-    return rc != DFS_OK ? rc : take_name(cli, cli->options.arguments[1], strlen(cli->options.arguments[1]), command);
+    return rc != DFS_OK ? rc : take_name(cli, cli->operands[1], strlen(cli->operands[1]), command);
 }
 
 /* Requests --------------------------------------------------------------------------------------------------------- */
@@ -166,7 +165,7 @@ static void take_settings(void *ctx, const struct dfs_client_result *result)
         (void)json_array_append_new(command->settings, recipient_json(done->backup_recipient));
 }
 
-static enum dfs_status request(const struct cli_options *cli, struct command *command)
+static enum dfs_status request(const struct cli *cli, struct command *command)
 {
     struct cli_session session;
     enum dfs_status rc = cli_session_open(&session, cli, true, "CONFIG");
@@ -296,7 +295,7 @@ enum dfs_status cli_config(int argc, char **argv)
     };
     bool given[] = {[APPLY] = false, [YES] = false};
     struct command command = {.row = NULL};
-    struct cli_options cli;
+    struct cli cli;
     int at;
 
     cli_options_init(&cli, "config", list, sizeof list / sizeof list[0]);

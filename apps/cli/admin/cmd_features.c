@@ -184,7 +184,7 @@ static void print_report(const struct report *report)
 /* The command ------------------------------------------------------------------------------------------------------ */
 
 /* The stream with two servers is the only choice. All other features begin by themselves. */
-static enum dfs_status enable(const struct cli_options *cli, struct cli_session *session, const struct feature *feature,
+static enum dfs_status enable(const struct cli *cli, struct cli_session *session, const struct feature *feature,
                               bool yes, struct report *report)
 {
     struct dfs_why why;
@@ -204,7 +204,7 @@ static enum dfs_status enable(const struct cli_options *cli, struct cli_session 
 }
 
 /* Returns -1, or the exit code. */
-static enum dfs_status find_feature(const struct cli_options *cli, const char *name, const struct feature **ret_feature)
+static enum dfs_status find_feature(const struct cli *cli, const char *name, const struct feature **ret_feature)
 {
     const char *names[FEATURES_COUNT];
 
@@ -228,7 +228,7 @@ enum dfs_status cli_features(int argc, char **argv)
 {
     const struct feature *feature = &features[0];
     struct cli_session session;
-    struct cli_options cli;
+    struct cli cli;
     bool yes = false;
     int at;
 
@@ -240,8 +240,8 @@ enum dfs_status cli_features(int argc, char **argv)
     const bool enables = cli_is(&cli, "enable");
     enum dfs_status rc = cli_check_arguments(&cli, 0, enables ? 2 : 1, "enable");
 
-    if (rc == DFS_OK && cli.options.arguments_count > 1)
-        rc = find_feature(&cli, cli.options.arguments[1], &feature);
+    if (rc == DFS_OK && cli.operands_count > 1)
+        rc = find_feature(&cli, cli.operands[1], &feature);
     if (rc != DFS_OK)
         return rc;
     rc = cli_session_open(&session, &cli, true, WHAT);

@@ -246,7 +246,7 @@ static enum dfs_status check_snapshots(struct cli_session *session, struct fsck 
 enum { FSCK_SNAPSHOTS, FSCK_DEEP, FSCK_RESOLVE, FSCK_KEEP, FSCK_MUST_EXIST };
 
 /* Returns an exit code, or -1 to continue. */
-static enum dfs_status take_options(struct cli_options *cli, struct fsck *fsck, int argc, char **argv)
+static enum dfs_status take_options(struct cli *cli, struct fsck *fsck, int argc, char **argv)
 {
     static const struct dfs_option list[] = {
         [FSCK_SNAPSHOTS] = {"snapshots", 0, NULL, "also check every file of every snapshot"},
@@ -274,8 +274,8 @@ static enum dfs_status take_options(struct cli_options *cli, struct fsck *fsck, 
     rc = cli_check_arguments(cli, fsck->keep != NULL, 1, "argument PREFIX");
     if (rc != DFS_OK)
         return rc;
-    if (cli->options.arguments_count == 1)
-        fsck->prefix = cli_path(cli->options.arguments[0]);
+    if (cli->operands_count == 1)
+        fsck->prefix = cli_path(cli->operands[0]);
     if (fsck->with_snapshots && fsck->prefix[0] != '\0')
         return cli_bad_usage(cli, "--snapshots takes no PREFIX; for one snapshot, name DIR/.snapshots/NAME");
     return DFS_OK;
@@ -338,7 +338,7 @@ enum dfs_status cli_fsck(int argc, char **argv)
 {
     struct fsck fsck = {.prefix = ""};
     struct cli_session session;
-    struct cli_options cli;
+    struct cli cli;
     char what[DFS_PATH_BYTES_MAX + 16];
     enum dfs_status rc = take_options(&cli, &fsck, argc, argv);
 

@@ -24,7 +24,7 @@
 static const struct dfs_option plain_list[] = {CLI_OPTIONS};
 
 /* Reads options and arguments of a command that has only the common options. -1: go on. */
-static enum dfs_status take_plain(struct cli_options *cli, const char *name, int argc, char **argv, int min, int max,
+static enum dfs_status take_plain(struct cli *cli, const char *name, int argc, char **argv, int min, int max,
                                   const char *what)
 {
     cli_options_init(cli, name, plain_list, sizeof plain_list / sizeof plain_list[0]);
@@ -86,13 +86,13 @@ enum dfs_status cli_explain(int argc, char **argv)
     const char *path = NULL;
     struct explain explain = {.blocks = NULL};
     struct cli_session session;
-    struct cli_options cli;
+    struct cli cli;
     char what[DFS_PATH_BYTES_MAX + 16];
     enum dfs_status rc = take_plain(&cli, "explain", argc, argv, 1, 1, "argument PATH");
 
     if (rc != DFS_OK)
         return rc;
-    rc = cli_take_path(&cli, cli.options.arguments[0], &path);
+    rc = cli_take_path(&cli, cli.operands[0], &path);
     if (rc != DFS_OK)
         return rc;
     (void)snprintf(what, sizeof what, "EXPLAIN %s", path);
@@ -472,7 +472,7 @@ static const struct dfs_option status_list[] = {
 };
 
 /* Sets cli->deadline. Returns an exit code, or -1 to continue. */
-static enum dfs_status take_status_options(struct cli_options *cli, int argc, char **argv, bool *ret_wants_token,
+static enum dfs_status take_status_options(struct cli *cli, int argc, char **argv, bool *ret_wants_token,
                                            const char **ret_config_dir)
 {
     const char *timeout = STATUS_TIMEOUT;
@@ -537,7 +537,7 @@ static void test_connections(struct cli_session *session, dfs_time_ns deadline, 
 enum dfs_status cli_status(int argc, char **argv)
 {
     struct cli_session session;
-    struct cli_options cli;
+    struct cli cli;
     struct status status = {.health = NULL};
     bool wants_token = false;
     const char *config_dir = NULL;

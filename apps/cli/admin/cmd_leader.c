@@ -136,7 +136,7 @@ static enum dfs_status hand_over(struct view *view, const struct server *target)
     return rc;
 }
 
-static enum dfs_status run(const struct cli_options *cli, struct view *view)
+static enum dfs_status run(const struct cli *cli, struct view *view)
 {
     enum dfs_status rc = cli_session_do(&view->session, WHAT, DFS_CLIENT_HOSTS, NULL, take_hosts, view);
 
@@ -144,8 +144,8 @@ static enum dfs_status run(const struct cli_options *cli, struct view *view)
         rc = cli_session_do(&view->session, WHAT, DFS_CLIENT_HEALTH, NULL, take_health, view);
     if (rc != DFS_OK)
         return rc;
-    const bool is_named = cli->options.arguments_count > 1;
-    const struct server *server = is_named ? find(view, cli->options.arguments[1]) : server_of(view, &view->leader);
+    const bool is_named = cli->operands_count > 1;
+    const struct server *server = is_named ? find(view, cli->operands[1]) : server_of(view, &view->leader);
 
     if (server == NULL)
         return DFS_NOT_FOUND;
@@ -163,7 +163,7 @@ static enum dfs_status run(const struct cli_options *cli, struct view *view)
     return rc;
 }
 
-enum dfs_status cli_meta_leader(const struct cli_options *cli)
+enum dfs_status cli_meta_leader(const struct cli *cli)
 {
     struct view view = {.count = 0};
     enum dfs_status rc = cli_check_arguments(cli, 1, 2, "argument NAME");

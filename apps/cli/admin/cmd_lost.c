@@ -49,7 +49,7 @@ static void take_groups(void *ctx, const struct dfs_client_result *result)
 }
 
 /* Reads all groups in a session of its own. Returns 0 or the exit code; the caller frees *ret_groups. */
-static enum dfs_status read_groups(const struct cli_options *cli, json_t **ret_groups)
+static enum dfs_status read_groups(const struct cli *cli, json_t **ret_groups)
 {
     struct lost lost = {.groups = json_array()};
     struct cli_session session;
@@ -116,7 +116,7 @@ static void take_health(void *ctx, const struct dfs_client_result *result)
 }
 
 /* The metadata server learns of orphans only from data servers that have joined. Returns 0 or the exit code. */
-static enum dfs_status check_servers(const struct cli_options *cli, bool *is_partial)
+static enum dfs_status check_servers(const struct cli *cli, bool *is_partial)
 {
     struct cli_session session;
     enum dfs_status rc = cli_session_open(&session, cli, true, "LOST");
@@ -128,7 +128,7 @@ static enum dfs_status check_servers(const struct cli_options *cli, bool *is_par
     return rc;
 }
 
-static enum dfs_status list(const struct cli_options *cli)
+static enum dfs_status list(const struct cli *cli)
 {
     json_t *groups;
     bool is_partial = false;
@@ -180,7 +180,7 @@ static bool is_agreed(json_t *group)
     return cli_ask(question);
 }
 
-static enum dfs_status remove_group(const struct cli_options *cli, const char *what, uint64_t mark, json_t *group)
+static enum dfs_status remove_group(const struct cli *cli, const char *what, uint64_t mark, json_t *group)
 {
     const struct dfs_m_lost_remove order = {.mark = mark};
     struct cli_session session;
@@ -199,7 +199,7 @@ static enum dfs_status remove_group(const struct cli_options *cli, const char *w
     return rc;
 }
 
-static enum dfs_status remove_mark(const struct cli_options *cli, const char *typed, bool yes)
+static enum dfs_status remove_mark(const struct cli *cli, const char *typed, bool yes)
 {
     char what[MARK_DIGITS + 16];
     json_t *groups;
@@ -238,7 +238,7 @@ static const struct dfs_option lost_list[] = {
 
 enum dfs_status cli_lost(int argc, char **argv)
 {
-    struct cli_options cli;
+    struct cli cli;
     bool yes = false;
     int at;
     enum dfs_status rc;
@@ -253,5 +253,5 @@ enum dfs_status cli_lost(int argc, char **argv)
         return rc != DFS_OK ? rc : list(&cli);
     }
     rc = cli_check_arguments(&cli, 2, 2, "argument MARK (see dfs lost ls)");
-    return rc != DFS_OK ? rc : remove_mark(&cli, cli.options.arguments[1], yes);
+    return rc != DFS_OK ? rc : remove_mark(&cli, cli.operands[1], yes);
 }

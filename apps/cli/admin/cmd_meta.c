@@ -30,7 +30,7 @@ static void print_backup(const struct backup_taken *backup, const char *path, bo
                  cli_size(backup->bytes, size));
 }
 
-static enum dfs_status backup_to(const struct cli_options *cli, const char *path)
+static enum dfs_status backup_to(const struct cli *cli, const char *path)
 {
     const struct backup_target target = {.path = strcmp(path, "-") == 0 ? NULL : path};
     struct cli_session session;
@@ -56,7 +56,7 @@ static enum dfs_status backup_to(const struct cli_options *cli, const char *path
 
 /* dfs meta restore -------------------------------------------------------------------------------------------------- */
 
-static enum dfs_status restore_from(const struct cli_options *cli, const char *from, const char *directory)
+static enum dfs_status restore_from(const struct cli *cli, const char *from, const char *directory)
 {
     struct dfs_restored restored;
     char size[CLI_SIZE_BYTES];
@@ -109,7 +109,7 @@ static const struct dfs_option meta_list[] = {
 enum dfs_status cli_meta(int argc, char **argv)
 {
     const char *directory = NULL;
-    struct cli_options cli;
+    struct cli cli;
     int at;
     enum dfs_status rc;
 
@@ -124,6 +124,6 @@ enum dfs_status cli_meta(int argc, char **argv)
     if (rc != DFS_OK)
         return rc;
     if (cli_is(&cli, "restore"))
-        return restore_from(&cli, cli.options.arguments[1], directory);
-    return backup_to(&cli, cli.options.arguments[1]);
+        return restore_from(&cli, cli.operands[1], directory);
+    return backup_to(&cli, cli.operands[1]);
 }

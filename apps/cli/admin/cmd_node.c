@@ -16,7 +16,7 @@
 static const struct dfs_option plain_list[] = {CLI_OPTIONS};
 
 /* Reads options and arguments of a command that has only the common options. -1: go on. */
-static enum dfs_status take_plain(struct cli_options *cli, const char *name, int argc, char **argv, int min, int max,
+static enum dfs_status take_plain(struct cli *cli, const char *name, int argc, char **argv, int min, int max,
                                   const char *what)
 {
     cli_options_init(cli, name, plain_list, sizeof plain_list / sizeof plain_list[0]);
@@ -93,7 +93,7 @@ static void print_servers(json_t *servers)
 enum dfs_status cli_node_list(int argc, char **argv)
 {
     struct cli_session session;
-    struct cli_options cli;
+    struct cli cli;
     json_t *servers = NULL;
     enum dfs_status rc = take_plain(&cli, "node list", argc, argv, 0, 0, "nothing");
 
@@ -157,7 +157,7 @@ static enum dfs_status drain(const char *name, bool on, int argc, char **argv)
     struct cli_without left = {.paths = NULL};
     struct cli_stopping typed = {.count = 0};
     struct cli_session session;
-    struct cli_options cli;
+    struct cli cli;
     json_t *servers = NULL;
     bool waits = false;
     char what[96];
@@ -173,7 +173,7 @@ static enum dfs_status drain(const char *name, bool on, int argc, char **argv)
     rc = cli_check_arguments(&cli, 1, 1, "argument NAME");
     if (rc != DFS_OK)
         return rc;
-    (void)snprintf(what, sizeof what, "DRAIN %.80s", cli.options.arguments[0]);
+    (void)snprintf(what, sizeof what, "DRAIN %.80s", cli.operands[0]);
     rc = cli_session_open(&session, &cli, true, what);
     if (rc != DFS_OK)
         return rc;
@@ -261,7 +261,7 @@ enum dfs_status cli_node_forget(int argc, char **argv)
 {
     struct dfs_m_forget order = {.force = false};
     struct cli_session session;
-    struct cli_options cli;
+    struct cli cli;
     char what[96];
     int at;
     enum dfs_status rc;
@@ -274,19 +274,19 @@ enum dfs_status cli_node_forget(int argc, char **argv)
     rc = cli_check_arguments(&cli, 1, 1, "argument NAME");
     if (rc != DFS_OK)
         return rc;
-    if (dfs_service_kind_of(dfs_text_of(cli.options.arguments[0])) != DFS_SERVICE_KINDS)
-        return cli_service_forget(&cli, cli.options.arguments[0], order.revoke != 0);
-    (void)snprintf(what, sizeof what, "FORGET %.80s", cli.options.arguments[0]);
+    if (dfs_service_kind_of(dfs_text_of(cli.operands[0])) != DFS_SERVICE_KINDS)
+        return cli_service_forget(&cli, cli.operands[0], order.revoke != 0);
+    (void)snprintf(what, sizeof what, "FORGET %.80s", cli.operands[0]);
     rc = cli_session_open(&session, &cli, true, what);
     if (rc != DFS_OK)
         return rc;
-    rc = find_to_forget(&session, what, cli.options.arguments[0], &order.node);
+    rc = find_to_forget(&session, what, cli.operands[0], &order.node);
     if (rc == DFS_OK)
         rc = cli_session_do(&session, what, DFS_CLIENT_FORGET, &order, NULL, NULL);
     if (rc == DFS_OK && cli.json)
         cli_print_json(json_pack("{s:o}", "node", cli_json_id(&order.node)));
     else if (rc == DFS_OK)
-        (void)printf("%s was removed from the cluster%s\n", dfs_quote_text(cli.options.arguments[0]).text,
+        (void)printf("%s was removed from the cluster%s\n", dfs_quote_text(cli.operands[0]).text,
                      order.revoke ? " and cannot rejoin" : "");
     cli_session_close(&session);
     return rc;

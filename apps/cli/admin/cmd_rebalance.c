@@ -67,7 +67,7 @@ enum dfs_status cli_rebalance(int argc, char **argv)
 {
     struct dfs_m_rebalance order = {.action = DFS_REBALANCE_BEGIN};
     struct cli_session session;
-    struct cli_options cli;
+    struct cli cli;
     json_t *balance = NULL;
     int at;
     enum dfs_status rc;

@@ -189,10 +189,10 @@ static void print_totals(const struct totals *totals, bool has_changed)
 }
 
 /* Returns -1, or the exit code. */
-static enum dfs_status read_arguments(const struct cli_options *cli, struct dfs_m_replication *ask,
+static enum dfs_status read_arguments(const struct cli *cli, struct dfs_m_replication *ask,
                                       char ret_path[DFS_PATH_BYTES_MAX + 1])
 {
-    const int count = cli->options.arguments_count;
+    const int count = cli->operands_count;
     int first = 0;
     enum dfs_status rc;
 
@@ -200,7 +200,7 @@ static enum dfs_status read_arguments(const struct cli_options *cli, struct dfs_
         rc = cli_check_arguments(cli, 3, 3, "arguments N and PATH (/ for the whole cluster)");
         if (rc != DFS_OK)
             return rc;
-        const char *number = cli->options.arguments[1];
+        const char *number = cli->operands[1];
 
         if (number[0] < '1' || number[0] > '0' + DFS_REPLICAS_MAX || number[1] != '\0')
             return cli_bad_usage(cli, "invalid number of replicas \"%s\"; it must be from 1 to %d",
@@ -216,7 +216,7 @@ static enum dfs_status read_arguments(const struct cli_options *cli, struct dfs_
         if (rc != DFS_OK)
             return rc;
     }
-    rc = cli_take_folder(cli, count > first ? cli->options.arguments[first] : "/", ret_path);
+    rc = cli_take_folder(cli, count > first ? cli->operands[first] : "/", ret_path);
     ask->path = dfs_text_of(ret_path);
     return rc;
 }
@@ -227,7 +227,7 @@ enum dfs_status cli_replication(int argc, char **argv)
     char path[DFS_PATH_BYTES_MAX + 1] = "";
     char what[DFS_PATH_BYTES_MAX + 16];
     struct cli_session session;
-    struct cli_options cli;
+    struct cli cli;
     struct totals totals;
     bool waits = false;
     int at;

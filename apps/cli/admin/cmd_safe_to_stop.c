@@ -108,7 +108,7 @@ static enum dfs_status add_own_objection(struct cli_session *session, struct cli
     return rc;
 }
 
-static enum dfs_status ask(struct cli_session *session, const struct cli_options *cli, struct cli_stopping *stopping)
+static enum dfs_status ask(struct cli_session *session, const struct cli *cli, struct cli_stopping *stopping)
 {
     struct cli_without without = {.paths = json_array()};
     const bool is_about_hosts = stopping->hosts_count > 0;
@@ -132,7 +132,7 @@ enum dfs_status cli_node_safe_to_stop(int argc, char **argv)
         {"host", 0, NULL, "each NAME is a host: judge a reboot of it, with all its servers"}, CLI_OPTIONS};
     struct cli_stopping stopping = {.count = 0};
     struct cli_session session;
-    struct cli_options cli;
+    struct cli cli;
     bool names_hosts = false;
     int at;
     enum dfs_status rc;
@@ -145,10 +145,10 @@ enum dfs_status cli_node_safe_to_stop(int argc, char **argv)
     rc = cli_check_arguments(&cli, 1, DFS_WITHOUT_NODES_MAX, "argument NAME");
     if (rc != DFS_OK)
         return rc;
-    for (int i = 0; names_hosts && i < cli.options.arguments_count; i++) {
-        if (strlen(cli.options.arguments[i]) > DFS_SERVER_NAME_BYTES_MAX)
+    for (int i = 0; names_hosts && i < cli.operands_count; i++) {
+        if (strlen(cli.operands[i]) > DFS_SERVER_NAME_BYTES_MAX)
             return cli_bad_usage(&cli, "a host name has at most %d bytes", DFS_SERVER_NAME_BYTES_MAX);
-        stopping.hosts[stopping.hosts_count++].words = dfs_text_of(cli.options.arguments[i]);
+        stopping.hosts[stopping.hosts_count++].words = dfs_text_of(cli.operands[i]);
     }
     rc = cli_host_session_is_default(&cli, SERVICE_CONFIG_DIR)
              ? cli_host_session_begin(SERVICE_CONFIG_DIR, 0, WHAT, &session)

@@ -314,7 +314,7 @@ static enum dfs_status print_scenario(struct export *export)
     return DFS_OK;
 }
 
-enum dfs_status cli_cluster_scenario(const struct cli_options *cli)
+enum dfs_status cli_cluster_scenario(const struct cli *cli)
 {
     struct export export = {.description = "Written by dfs cluster scenario."};
     struct cli_session session;

@@ -140,7 +140,7 @@ static void print_sessions(json_t *sessions)
     }
 }
 
-static enum dfs_status list(const struct cli_options *cli, bool open_files)
+static enum dfs_status list(const struct cli *cli, bool open_files)
 {
     struct cli_session cluster;
     enum dfs_status rc = cli_session_open(&cluster, cli, true, "SESSIONS");
@@ -169,7 +169,7 @@ static enum dfs_status list(const struct cli_options *cli, bool open_files)
     return rc;
 }
 
-static enum dfs_status end(const struct cli_options *cli, const char *typed, bool yes)
+static enum dfs_status end(const struct cli *cli, const char *typed, bool yes)
 {
     struct cli_session cluster;
     char what[48];
@@ -212,7 +212,7 @@ static const struct dfs_option sessions_list[] = {
 
 enum dfs_status cli_sessions(int argc, char **argv)
 {
-    struct cli_options cli;
+    struct cli cli;
     bool open_files = false;
     bool yes = false;
     int at;
@@ -227,5 +227,5 @@ enum dfs_status cli_sessions(int argc, char **argv)
 
     if (rc == DFS_OK && !ends)
         return list(&cli, open_files);
-    return rc != DFS_OK ? rc : end(&cli, cli.options.arguments[1], yes);
+    return rc != DFS_OK ? rc : end(&cli, cli.operands[1], yes);
 }

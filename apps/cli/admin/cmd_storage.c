@@ -194,8 +194,7 @@ static void print_change(const struct dfs_m_storage *change, const struct listin
     print_progress(listing);
 }
 
-static void print_result(const struct cli_options *cli, const struct dfs_m_storage *change,
-                         const struct listing *listing)
+static void print_result(const struct cli *cli, const struct dfs_m_storage *change, const struct listing *listing)
 {
     if (cli->json)
         cli_print_json(json_pack("{s:O, s:b, s:o, s:o, s:o}", "labels", listing->labels, "is_counting",
@@ -208,7 +207,7 @@ static void print_result(const struct cli_options *cli, const struct dfs_m_stora
         print_change(change, listing);
 }
 
-static enum dfs_status send_change(const struct cli_options *cli, struct cli_session *session,
+static enum dfs_status send_change(const struct cli *cli, struct cli_session *session,
                                    const struct dfs_m_storage *change, struct listing *listing)
 {
     session->quiet = true;
@@ -222,7 +221,7 @@ static enum dfs_status send_change(const struct cli_options *cli, struct cli_ses
 }
 
 /* Returns -1, or the exit code. */
-static enum dfs_status take_change(const struct cli_options *cli, char path[DFS_PATH_BYTES_MAX + 1],
+static enum dfs_status take_change(const struct cli *cli, char path[DFS_PATH_BYTES_MAX + 1],
                                    struct dfs_m_storage *change)
 {
     const bool sets = cli_is(cli, "set");
@@ -230,10 +229,10 @@ static enum dfs_status take_change(const struct cli_options *cli, char path[DFS_
         cli_check_arguments(cli, sets ? 3 : 2, sets ? 3 : 2, sets ? "arguments DIR and LABEL" : "argument DIR");
 
     if (rc == DFS_OK)
-        rc = cli_take_folder(cli, cli->options.arguments[1], path);
+        rc = cli_take_folder(cli, cli->operands[1], path);
     if (rc != DFS_OK)
         return rc;
-    const char *typed = sets ? cli->options.arguments[2] : "";
+    const char *typed = sets ? cli->operands[2] : "";
 
     change->action = DFS_STORAGE_SET;
     change->path = dfs_text_of(path);
@@ -248,7 +247,7 @@ enum dfs_status cli_storage(int argc, char **argv)
     struct dfs_m_storage change = {.action = DFS_STORAGE_LIST};
     char path[DFS_PATH_BYTES_MAX + 1] = "";
     struct cli_session session;
-    struct cli_options cli;
+    struct cli cli;
     int at = 0;
 
     cli_options_init(&cli, "storage", storage_list, sizeof storage_list / sizeof storage_list[0]);

@@ -15,7 +15,7 @@
 /* The client must never try to renew it. */
 #define LOGIN_LIFE_S (INT64_C(365) * 86400)
 
-bool cli_host_session_is_default(const struct cli_options *cli, const char *config_dir)
+bool cli_host_session_is_default(const struct cli *cli, const char *config_dir)
 {
     if (cli->profile != NULL || getenv("DFS_PROFILE") != NULL ||
         access(control_path(config_dir, "auth.json").text, R_OK) != 0)

@@ -132,7 +132,7 @@ static void print_row(json_t *row)
                      has_source(row, "file") ? "the leader's file" : "the cluster", name, recommended);
 }
 
-static void print_result(const struct cli_options *cli, json_t *rows)
+static void print_result(const struct cli *cli, json_t *rows)
 {
     if (cli->json) {
         cli_print_json(json_incref(rows));
@@ -179,7 +179,7 @@ static enum dfs_status apply(struct cli_session *session, json_t *rows)
     return rc;
 }
 
-enum dfs_status cli_config_recommend(const struct cli_options *cli, bool applies, bool yes)
+enum dfs_status cli_config_recommend(const struct cli *cli, bool applies, bool yes)
 {
     struct cli_session session;
     json_t *rows = NULL;

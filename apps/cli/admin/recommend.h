@@ -11,7 +11,7 @@
     {"recommended", 0, NULL, "pin the defaults of a new cluster, so that meta.json cannot change them"}
 
 /* Runs dfs config recommend. Returns the exit code. */
-enum dfs_status cli_config_recommend(const struct cli_options *cli, bool applies, bool yes);
+enum dfs_status cli_config_recommend(const struct cli *cli, bool applies, bool yes);
 
 /* Asks the leader, as an administrator. *ret_rows is an array with an object for each recommendation, as printed by
  * dfs config recommend --json; the caller releases it, also after a failure. Returns the exit code. */

@@ -142,7 +142,7 @@ void cli_trash_state_print(json_t *health)
 
 /* dfs node forget -------------------------------------------------------------------------------------------------- */
 
-enum dfs_status cli_service_forget(const struct cli_options *cli, const char *name, bool revokes)
+enum dfs_status cli_service_forget(const struct cli *cli, const char *name, bool revokes)
 {
     const struct dfs_m_forget order = {.service = dfs_text_of(name)};
     char shown[CLI_SHOWN_BYTES];

@@ -22,6 +22,6 @@ void cli_services_print(json_t *health);
 void cli_trash_state_print(json_t *health);
 
 /* dfs node forget. Returns -1 if the name is not that of a service, otherwise the exit code. */
-enum dfs_status cli_service_forget(const struct cli_options *cli, const char *name, bool revokes);
+enum dfs_status cli_service_forget(const struct cli *cli, const char *name, bool revokes);
 
 #endif

@@ -29,6 +29,6 @@ enum dfs_status cli_survey_take(struct cli_session *session, const char *what, s
 void cli_survey_close(struct cli_survey *survey);
 
 /* The subcommand of `dfs cluster`, whose options have been read. */
-enum dfs_status cli_cluster_scenario(const struct cli_options *cli);
+enum dfs_status cli_cluster_scenario(const struct cli *cli);
 
 #endif

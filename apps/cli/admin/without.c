@@ -56,15 +56,15 @@ enum dfs_status cli_without_ask(struct cli_session *session, const char *what, s
     return rc == DFS_OK && without->next != 0 ? DFS_ABORTED : rc;
 }
 
-enum dfs_status cli_stopping_read(struct cli_session *session, const struct cli_options *cli, const char *what,
+enum dfs_status cli_stopping_read(struct cli_session *session, const struct cli *cli, const char *what,
                                   struct cli_stopping *typed, json_t **ret_servers)
 {
     enum dfs_status rc = cli_servers_read(session, what, ret_servers);
 
-    for (int i = 0; rc == DFS_OK && i < cli->options.arguments_count; i++) {
+    for (int i = 0; rc == DFS_OK && i < cli->operands_count; i++) {
         json_t *server = NULL;
 
-        rc = cli_server_find(session, *ret_servers, what, cli->options.arguments[i], &server);
+        rc = cli_server_find(session, *ret_servers, what, cli->operands[i], &server);
         if (rc == DFS_OK && dfs_id_parse(cli_text_of(server, "node"), &typed->nodes[typed->count].node))
             typed->count++;
     }

@@ -34,7 +34,7 @@ struct cli_without {
 };
 
 /* Adds the data servers that the arguments name. The caller releases the list of all. Returns 0 or the exit code. */
-enum dfs_status cli_stopping_read(struct cli_session *session, const struct cli_options *cli, const char *what,
+enum dfs_status cli_stopping_read(struct cli_session *session, const struct cli *cli, const char *what,
                                   struct cli_stopping *typed, json_t **ret_servers);
 
 /* Has the leader examine all blocks. Returns 0 or the exit code. */

@@ -355,8 +355,7 @@ static void report(const struct backup *backup, enum dfs_status status, uint64_t
 }
 
 /* Nobody reads the error of a scheduled backup, so the status shows it too. */
-static enum dfs_status refuse_directory(const struct cli_options *cli, const struct backup_options *options,
-                                        uint64_t period_ms)
+static enum dfs_status refuse_directory(const struct cli *cli, const struct backup_options *options, uint64_t period_ms)
 {
     struct backup *backup = dfs_alloc_zero(sizeof *backup);
 
@@ -370,7 +369,7 @@ static enum dfs_status refuse_directory(const struct cli_options *cli, const str
     return cli_bad_usage(cli, "--keep: %s is not a directory", options->archive);
 }
 
-enum dfs_status cluster_backup(const struct cli_options *cli, const struct backup_options *options)
+enum dfs_status cluster_backup(const struct cli *cli, const struct backup_options *options)
 {
     int64_t keep = 0;
     int64_t period_ns = 0;

@@ -420,7 +420,7 @@ static void print_result(const struct restore *restore, bool as_json)
                  restore->directory);
 }
 
-enum dfs_status cluster_restore(const struct cli_options *cli, const struct backup_options *options)
+enum dfs_status cluster_restore(const struct cli *cli, const struct backup_options *options)
 {
     struct restore restore = {.options = options,
                               .directory = options->config_dir,

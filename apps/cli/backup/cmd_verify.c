@@ -69,7 +69,7 @@ static void print_summary(const struct archive *archive, bool as_json)
         (void)printf("lost secrets  %u; their files are unreadable\n", secrets->lost_count);
 }
 
-enum dfs_status cluster_verify(const struct cli_options *cli, const struct backup_options *options)
+enum dfs_status cluster_verify(const struct cli *cli, const struct backup_options *options)
 {
     struct archive archive;
     struct dfs_why why;

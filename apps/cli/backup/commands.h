@@ -23,8 +23,8 @@ struct backup_options {
     bool yes;
 };
 
-enum dfs_status cluster_backup(const struct cli_options *cli, const struct backup_options *options);
-enum dfs_status cluster_verify(const struct cli_options *cli, const struct backup_options *options);
-enum dfs_status cluster_restore(const struct cli_options *cli, const struct backup_options *options);
+enum dfs_status cluster_backup(const struct cli *cli, const struct backup_options *options);
+enum dfs_status cluster_verify(const struct cli *cli, const struct backup_options *options);
+enum dfs_status cluster_restore(const struct cli *cli, const struct backup_options *options);
 
 #endif

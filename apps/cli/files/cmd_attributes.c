@@ -70,14 +70,14 @@ static void start_chmod(struct cli_session *session, struct paths *paths, struct
 /* Returns -1, or the exit code. `what`: the first argument. */
 static enum dfs_status take_options(struct change *change, const char *what, int argc, char **argv)
 {
-    struct cli_options *cli = &change->paths.cli;
+    struct cli *cli = &change->paths.cli;
     int at;
 
     while ((at = cli_options_next(cli, argc, argv)) >= 0)
         change->paths.recursive |= at == CHANGE_RECURSIVE;
     if (at == DFS_OPTIONS_BAD)
         return DFS_BAD_USAGE;
-    return cli_check_arguments(cli, 2, INT32_MAX, cli->options.arguments_count == 0 ? what : "argument PATH");
+    return cli_check_arguments(cli, 2, INT32_MAX, cli->operands_count == 0 ? what : "argument PATH");
 }
 
 enum dfs_status cli_chmod(int argc, char **argv)
@@ -92,7 +92,7 @@ enum dfs_status cli_chmod(int argc, char **argv)
 
     if (rc != DFS_OK)
         return rc;
-    change.mode = change.paths.cli.options.arguments[0];
+    change.mode = change.paths.cli.operands[0];
     change.mask = dfs_os_umask();
     if (!dfs_mode_read(change.mode, 0, false, change.mask, &change.attributes.mode))
         return cli_bad_usage(&change.paths.cli, "invalid mode \"%s\": expected a mode such as 750 or go-rwx",
@@ -113,8 +113,7 @@ static bool read_number(const char *text, uint32_t *ret_number)
 }
 
 /* Reads "ann", "ann:users", ":users", also with numbers. Returns -1, or the exit code. */
-static enum dfs_status read_owner(const struct cli_options *cli, const char *typed,
-                                  struct dfs_attributes *ret_attributes)
+static enum dfs_status read_owner(const struct cli *cli, const char *typed, struct dfs_attributes *ret_attributes)
 {
     const char *colon = strchr(typed, ':');
     const char *group_name = colon != NULL ? colon + 1 : "";
@@ -157,7 +156,7 @@ enum dfs_status cli_chown(int argc, char **argv)
     enum dfs_status rc = take_options(&change, "argument USER[:GROUP]", argc, argv);
 
     if (rc == DFS_OK)
-        rc = read_owner(&change.paths.cli, change.paths.cli.options.arguments[0], &change.attributes);
+        rc = read_owner(&change.paths.cli, change.paths.cli.operands[0], &change.attributes);
     return rc == DFS_OK ? paths_run(&change.paths, 1) : rc;
 }
 
@@ -205,7 +204,7 @@ enum dfs_status cli_touch(int argc, char **argv)
         .paths = {.verb = "TOUCH", .start = start_touch},
         .attributes = {.size = sizeof change.attributes, .sets = DFS_SETS_MODIFIED, .modified_ns = dfs_real_wall()},
     };
-    struct cli_options *cli = &change.paths.cli;
+    struct cli *cli = &change.paths.cli;
     int at;
     enum dfs_status rc;
 
@@ -233,7 +232,7 @@ enum dfs_status cli_set(int argc, char **argv)
     const char *path = NULL;
     size_t count = 0;
     struct cli_session session;
-    struct cli_options cli;
+    struct cli cli;
     char what[DFS_PATH_BYTES_MAX + 16];
     enum dfs_status rc;
 
@@ -241,11 +240,11 @@ enum dfs_status cli_set(int argc, char **argv)
     if (cli_options_next(&cli, argc, argv) == DFS_OPTIONS_BAD)
         return DFS_BAD_USAGE;
     rc = cli_check_arguments(&cli, 2, DFS_PROPERTIES_MAX + 1,
-                             cli.options.arguments_count == 0 ? "argument PATH" : "argument NAME=VALUE");
+                             cli.operands_count == 0 ? "argument PATH" : "argument NAME=VALUE");
     if (rc == DFS_OK)
-        rc = cli_take_path(&cli, cli.options.arguments[0], &path);
-    for (int i = 1; i < cli.options.arguments_count && rc == DFS_OK; i++) {
-        char *typed = cli.options.arguments[i];
+        rc = cli_take_path(&cli, cli.operands[0], &path);
+    for (int i = 1; i < cli.operands_count && rc == DFS_OK; i++) {
+        char *typed = cli.operands[i];
         char *equals = strchr(typed, '=');
 
         if (equals == NULL || equals == typed)

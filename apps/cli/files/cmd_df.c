@@ -98,7 +98,7 @@ enum dfs_status cli_df(int argc, char **argv)
 {
     struct dfs_m_space_done space = {.files = 0};
     struct cli_session session;
-    struct cli_options cli;
+    struct cli cli;
     char path[DFS_PATH_BYTES_MAX + 1];
     bool shows_trash = false;
     int at;
@@ -110,22 +110,22 @@ enum dfs_status cli_df(int argc, char **argv)
     if (at == DFS_OPTIONS_BAD)
         return DFS_BAD_USAGE;
     rc = cli_check_arguments(&cli, 0, 1, "argument PATH");
-    if (rc == DFS_OK && cli.options.arguments_count > 0)
-        rc = cli_take_folder(&cli, cli.options.arguments[0], path);
+    if (rc == DFS_OK && cli.operands_count > 0)
+        rc = cli_take_folder(&cli, cli.operands[0], path);
     if (rc != DFS_OK)
         return rc;
     rc = cli_session_open(&session, &cli, true, "df");
     if (rc != DFS_OK)
         return rc;
-    rc = cli.options.arguments_count > 0 ? ask_at(&session, path, &space)
-                                         : cli_session_do(&session, "df", DFS_CLIENT_SPACE, NULL, take_space, &space);
+    rc = cli.operands_count > 0 ? ask_at(&session, path, &space)
+                                : cli_session_do(&session, "df", DFS_CLIENT_SPACE, NULL, take_space, &space);
     if (rc == DFS_OK && cli.json)
         print_json(&space);
     else if (rc == DFS_OK)
         print_space(&space);
     if (rc == DFS_OK && !cli.json && shows_trash)
         print_trash(&space);
-    else if (rc == DFS_OK && !cli.json && cli.options.arguments_count == 0) /* a directory's quota does not count it */
+    else if (rc == DFS_OK && !cli.json && cli.operands_count == 0) /* a directory's quota does not count it */
         note_trash(&space);
     cli_session_close(&session);
     return rc;

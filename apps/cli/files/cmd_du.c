@@ -118,7 +118,7 @@ static void show_entry(struct du *du, const struct dfs_entry *entry, int64_t dep
 }
 
 /* Returns -1, or the exit code. */
-static enum dfs_status read_options(struct cli_options *cli, int argc, char **argv, struct du *du)
+static enum dfs_status read_options(struct cli *cli, int argc, char **argv, struct du *du)
 {
     char path[DFS_PATH_BYTES_MAX + 1];
     struct dfs_why why;
@@ -138,15 +138,15 @@ static enum dfs_status read_options(struct cli_options *cli, int argc, char **ar
         return DFS_BAD_USAGE;
     if (du->of == DFS_OF_ACCOUNT && du->depth > 0)
         return cli_bad_usage(cli, "--depth does not apply to accounts");
-    for (int i = 0; i < cli->options.arguments_count && du->of == DFS_OF_PATH && rc == DFS_OK; i++)
-        rc = cli_take_folder(cli, cli->options.arguments[i], path);
+    for (int i = 0; i < cli->operands_count && du->of == DFS_OF_PATH && rc == DFS_OK; i++)
+        rc = cli_take_folder(cli, cli->operands[i], path);
     return rc;
 }
 
 enum dfs_status cli_du(int argc, char **argv)
 {
     struct du du = {.of = DFS_OF_PATH};
-    struct cli_options cli;
+    struct cli cli;
     const enum dfs_status rc = read_options(&cli, argc, argv, &du);
 
     if (rc != DFS_OK)
@@ -155,8 +155,8 @@ enum dfs_status cli_du(int argc, char **argv)
     du.rc = cli_session_open(&du.session, &cli, true, "du");
     if (du.rc != DFS_OK)
         return du.rc;
-    for (int i = 0; (i == 0 || i < cli.options.arguments_count) && !du.is_over; i++) {
-        const char *name = cli.options.arguments_count > 0 ? cli.options.arguments[i] : "";
+    for (int i = 0; (i == 0 || i < cli.operands_count) && !du.is_over; i++) {
+        const char *name = cli.operands_count > 0 ? cli.operands[i] : "";
         char path[DFS_PATH_BYTES_MAX + 1];
 
         if (du.of == DFS_OF_PATH && cli_take_folder(&cli, name, path) == DFS_OK)

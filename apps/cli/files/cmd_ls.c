@@ -148,16 +148,16 @@ static enum dfs_status list(struct ls *ls, const char *prefix)
     return rc == DFS_OK && !ls->any ? list_pages(ls, prefix) : rc;
 }
 
-static const char *prefix_at(const struct cli_options *cli, int index)
+static const char *prefix_at(const struct cli *cli, int index)
 {
-    return cli->options.arguments_count > 0 ? cli_path(cli->options.arguments[index]) : "";
+    return cli->operands_count > 0 ? cli_path(cli->operands[index]) : "";
 }
 
-static enum dfs_status list_all(struct ls *ls, const struct cli_options *cli)
+static enum dfs_status list_all(struct ls *ls, const struct cli *cli)
 {
     enum dfs_status rc = DFS_OK;
 
-    for (int i = 0; rc == DFS_OK && (i == 0 || i < cli->options.arguments_count); i++) {
+    for (int i = 0; rc == DFS_OK && (i == 0 || i < cli->operands_count); i++) {
         (void)snprintf(ls->what, sizeof ls->what, "LIST %s", prefix_at(cli, i));
         ls->any = false;
         rc = list(ls, prefix_at(cli, i));
@@ -170,7 +170,7 @@ static enum dfs_status list_all(struct ls *ls, const struct cli_options *cli)
 enum dfs_status cli_ls(int argc, char **argv)
 {
     struct ls ls = {.is_long = false};
-    struct cli_options cli;
+    struct cli cli;
     int at;
     enum dfs_status rc;
 
@@ -182,7 +182,7 @@ enum dfs_status cli_ls(int argc, char **argv)
     }
     if (at == DFS_OPTIONS_BAD)
         return DFS_BAD_USAGE;
-    for (int i = 0; i < cli.options.arguments_count; i++)
+    for (int i = 0; i < cli.operands_count; i++)
         if (strlen(prefix_at(&cli, i)) > DFS_PATH_BYTES_MAX)
             return cli_fail("ls", DFS_TOO_LARGE, "path too long: the limit is 1024 bytes");
     (void)snprintf(ls.what, sizeof ls.what, "LIST %s", prefix_at(&cli, 0));

@@ -11,7 +11,7 @@ static const struct dfs_option mv_list[] = {
 };
 
 struct mv {
-    struct cli_options cli;
+    struct cli cli;
     struct cli_session session;
     struct transfer moves; /* `local` is the old path; only files become TRANSFER_DONE */
     bool if_absent;
@@ -71,7 +71,7 @@ static enum dfs_status move(struct mv *mv, struct transfer_file *one, bool is_di
 /* Returns -1, or the exit code. */
 static enum dfs_status collect(struct mv *mv, int sources, char ret_directory[DFS_PATH_BYTES_MAX + 1])
 {
-    const char *target = mv->cli.options.arguments[sources];
+    const char *target = mv->cli.operands[sources];
     char inside[DFS_PATH_BYTES_MAX + 2];
     enum dfs_status rc = sources > 1 ? cli_take_folder(&mv->cli, target, ret_directory) : DFS_OK;
 
@@ -83,7 +83,7 @@ static enum dfs_status collect(struct mv *mv, int sources, char ret_directory[DF
         char path[DFS_PATH_BYTES_MAX + 1];
         char to_path[PATHS_TARGET_BYTES];
 
-        rc = cli_take_folder(&mv->cli, mv->cli.options.arguments[i], path);
+        rc = cli_take_folder(&mv->cli, mv->cli.operands[i], path);
         if (rc == DFS_OK)
             rc = paths_target(&mv->cli, target, path, to_path);
         if (rc == DFS_OK)
@@ -97,7 +97,7 @@ static enum dfs_status move_all(struct mv *mv, const char *directory)
     const size_t count = mv->moves.count;
     enum dfs_status worst = DFS_OK;
 
-    if (count > 1 && !ends_in_slash(mv->cli.options.arguments[count])) {
+    if (count > 1 && !ends_in_slash(mv->cli.operands[count])) {
         const struct dfs_fault found = cli_session_find_folder(&mv->session, directory);
 
         if (found.status == DFS_NOT_FOUND)
@@ -109,7 +109,7 @@ static enum dfs_status move_all(struct mv *mv, const char *directory)
     for (size_t i = 0; i < count; i++) {
         const enum dfs_status rc = mv->session.interrupts > 0
                                        ? DFS_ABORTED
-                                       : move(mv, &mv->moves.files[i], ends_in_slash(mv->cli.options.arguments[i]));
+                                       : move(mv, &mv->moves.files[i], ends_in_slash(mv->cli.operands[i]));
 
         worst = cli_worse(worst, rc);
     }
@@ -129,7 +129,7 @@ enum dfs_status cli_mv(int argc, char **argv)
         mv.if_absent = true;
     if (at == DFS_OPTIONS_BAD)
         return DFS_BAD_USAGE;
-    const int given = mv.cli.options.arguments_count;
+    const int given = mv.cli.operands_count;
     enum dfs_status rc = cli_check_arguments(&mv.cli, 2, INT32_MAX, given == 0 ? "argument PATH" : "argument TO");
 
     if (rc == DFS_OK)

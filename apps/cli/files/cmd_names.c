@@ -53,7 +53,7 @@ enum dfs_status cli_mkdir(int argc, char **argv)
     struct mkdir mkdir = {.paths = {.verb = "MKDIR", .start = start_mkdir, .words = words, .only_folders = true},
                           .attributes = usual,
                           .of_parents = usual};
-    struct cli_options *cli = &mkdir.paths.cli;
+    struct cli *cli = &mkdir.paths.cli;
     int at;
     enum dfs_status rc;
 
@@ -118,7 +118,7 @@ enum dfs_status cli_ln(int argc, char **argv)
     char path[PATHS_TARGET_BYTES];
     char what[PATHS_TARGET_BYTES + 8];
     struct cli_session session;
-    struct cli_options cli;
+    struct cli cli;
     struct cli_job job = {.is_done = false};
     int at;
     enum dfs_status rc;
@@ -130,14 +130,14 @@ enum dfs_status cli_ln(int argc, char **argv)
     }
     if (at == DFS_OPTIONS_BAD)
         return DFS_BAD_USAGE;
-    rc = cli_check_arguments(&cli, 2, 2, cli.options.arguments_count == 0 ? "argument TARGET" : "argument PATH");
+    rc = cli_check_arguments(&cli, 2, 2, cli.operands_count == 0 ? "argument TARGET" : "argument PATH");
     if (rc != DFS_OK)
         return rc;
-    link.target = cli.options.arguments[0];
+    link.target = cli.operands[0];
     if (link.type == LINK_HARD)
         rc = cli_take_path(&cli, link.target, &link.target);
     if (rc == DFS_OK)
-        rc = paths_target(&cli, cli.options.arguments[1], link.target, path);
+        rc = paths_target(&cli, cli.operands[1], link.target, path);
     if (rc != DFS_OK)
         return rc;
     (void)snprintf(what, sizeof what, "LINK %s", path);

@@ -109,7 +109,7 @@ static enum dfs_status set(struct cli_session *session, const struct quota *quot
 }
 
 /* These return -1, or the exit code. */
-static enum dfs_status read_limit(const struct cli_options *cli, int option, uint64_t *ret_limit)
+static enum dfs_status read_limit(const struct cli *cli, int option, uint64_t *ret_limit)
 {
     struct dfs_why why;
     int64_t value;
@@ -126,7 +126,7 @@ static enum dfs_status read_limit(const struct cli_options *cli, int option, uin
     return DFS_OK;
 }
 
-static enum dfs_status read_arguments(const struct cli_options *cli, struct quota *quota)
+static enum dfs_status read_arguments(const struct cli *cli, struct quota *quota)
 {
     const bool lists = cli_is(cli, "list");
     const bool sets = cli_is(cli, "set");
@@ -140,7 +140,7 @@ static enum dfs_status read_arguments(const struct cli_options *cli, struct quot
         return cli_bad_usage(cli, "--links needs --account; in a directory, --files counts every hard link");
     if (lists)
         return cli_check_arguments(cli, 0, 1, "list");
-    if (cli->options.arguments_count != 2 || cli->options.arguments[1][0] == '\0')
+    if (cli->operands_count != 2 || cli->operands[1][0] == '\0')
         return cli_bad_usage(cli, "%s needs one directory (/ for the whole cluster), or --account NAME",
                              cli->subcommand);
     if (!sets)
@@ -149,8 +149,8 @@ static enum dfs_status read_arguments(const struct cli_options *cli, struct quot
         quota->max_links = DFS_UNLIMITED;
     else if (!sets)
         quota->max_trash = DFS_UNLIMITED;
-    quota->name = quota->of == DFS_OF_ACCOUNT ? cli->options.arguments[1] : quota->path;
-    return quota->of == DFS_OF_ACCOUNT ? DFS_OK : cli_take_folder(cli, cli->options.arguments[1], quota->path);
+    quota->name = quota->of == DFS_OF_ACCOUNT ? cli->operands[1] : quota->path;
+    return quota->of == DFS_OF_ACCOUNT ? DFS_OK : cli_take_folder(cli, cli->operands[1], quota->path);
 }
 
 enum dfs_status cli_quota(int argc, char **argv)
@@ -165,7 +165,7 @@ enum dfs_status cli_quota(int argc, char **argv)
                                 [QUOTA_LINKS] = &quota.max_links,
                                 [QUOTA_TRASH] = &quota.max_trash};
     struct cli_session session;
-    struct cli_options cli;
+    struct cli cli;
     enum dfs_status rc = DFS_OK;
     int at = 0;
 

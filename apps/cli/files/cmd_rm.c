@@ -17,7 +17,7 @@ static const struct dfs_option rm_list[] = {
 };
 
 struct rm {
-    struct cli_options cli;
+    struct cli cli;
     struct transfer files;
     struct transfer folders; /* the innermost first */
     uint64_t *versions;      /* that were removed, for each file; 0: none */
@@ -298,8 +298,8 @@ enum dfs_status cli_rm(int argc, char **argv)
 
     if (rc == DFS_OK && recursive)
         return remove_trees(&rm);
-    for (int i = 0; i < rm.cli.options.arguments_count && rc == DFS_OK; i++)
-        rc = take_file(&rm, rm.cli.options.arguments[i]);
+    for (int i = 0; i < rm.cli.operands_count && rc == DFS_OK; i++)
+        rc = take_file(&rm, rm.cli.operands[i]);
     if (rc == DFS_OK)
         rc = remove_all(&rm, NULL);
     transfer_close(&rm.files);

@@ -217,7 +217,7 @@ static void print_stat(json_t *stat, const struct dfs_entry *entry, json_t *serv
     json_decref(labels);
 }
 
-static enum dfs_status stat_file(struct cli_session *session, const struct cli_options *cli, const char *what,
+static enum dfs_status stat_file(struct cli_session *session, const struct cli *cli, const char *what,
                                  const char *typed, uint64_t version, const struct dfs_entry *entry)
 {
     struct dfs_m_stat path = {.path = dfs_text_of(typed), .version = version};
@@ -250,7 +250,7 @@ static enum dfs_status stat_file(struct cli_session *session, const struct cli_o
 }
 
 /* Only regular files have blocks. */
-static enum dfs_status show_entry(struct cli_session *session, const struct cli_options *cli, const char *what,
+static enum dfs_status show_entry(struct cli_session *session, const struct cli *cli, const char *what,
                                   const char *path, const struct dfs_entry *entry)
 {
     const size_t bytes = strlen(path);
@@ -271,8 +271,7 @@ static enum dfs_status show_entry(struct cli_session *session, const struct cli_
     return rc;
 }
 
-static enum dfs_status stat_one(struct cli_session *session, const struct cli_options *cli, const char *path,
-                                uint64_t version)
+static enum dfs_status stat_one(struct cli_session *session, const struct cli *cli, const char *path, uint64_t version)
 {
     struct known known = {.target = ""};
     const struct dfs_entry *entry = &known.job.result.entry;
@@ -294,7 +293,7 @@ enum dfs_status cli_stat(int argc, char **argv)
 {
     uint64_t version = 0;
     struct cli_session session;
-    struct cli_options cli;
+    struct cli cli;
     char path[DFS_PATH_BYTES_MAX + 2];
     char what[DFS_PATH_BYTES_MAX + 16];
     int at;
@@ -309,16 +308,16 @@ enum dfs_status cli_stat(int argc, char **argv)
     if (at == DFS_OPTIONS_BAD)
         return DFS_BAD_USAGE;
     rc = cli_check_arguments(&cli, 1, version != 0 ? 1 : INT32_MAX, "argument PATH");
-    for (int i = cli.options.arguments_count; rc == DFS_OK && i-- > 0;)
-        rc = cli_take_entry(&cli, cli.options.arguments[i], path);
+    for (int i = cli.operands_count; rc == DFS_OK && i-- > 0;)
+        rc = cli_take_entry(&cli, cli.operands[i], path);
     if (rc != DFS_OK)
         return rc;
     (void)snprintf(what, sizeof what, "STAT %s", path);
     rc = cli_session_open(&session, &cli, true, what);
     if (rc != DFS_OK)
         return rc;
-    for (int i = 0; i < cli.options.arguments_count && session.interrupts == 0; i++) {
-        (void)cli_take_entry(&cli, cli.options.arguments[i], path);
+    for (int i = 0; i < cli.operands_count && session.interrupts == 0; i++) {
+        (void)cli_take_entry(&cli, cli.operands[i], path);
         const enum dfs_status one = stat_one(&session, &cli, path, version);
 
         rc = cli_worse(rc, one);
@@ -367,7 +366,7 @@ enum dfs_status cli_versions(int argc, char **argv)
 {
     const char *path = NULL;
     struct cli_session session;
-    struct cli_options cli;
+    struct cli cli;
     char what[DFS_PATH_BYTES_MAX + 16];
     json_t *list;
     json_t *version;
@@ -380,7 +379,7 @@ enum dfs_status cli_versions(int argc, char **argv)
     rc = cli_check_arguments(&cli, 1, 1, "argument PATH");
     if (rc != DFS_OK)
         return rc;
-    rc = cli_take_path(&cli, cli.options.arguments[0], &path);
+    rc = cli_take_path(&cli, cli.operands[0], &path);
     if (rc != DFS_OK)
         return rc;
     (void)snprintf(what, sizeof what, "VERSIONS %s", path);

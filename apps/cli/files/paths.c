@@ -61,16 +61,16 @@ static enum dfs_status add_below(struct cli_session *session, struct transfer *f
 
 enum dfs_status paths_run(struct paths *paths, int first)
 {
-    const struct cli_options *cli = &paths->cli;
+    const struct cli *cli = &paths->cli;
     struct transfer files = {.words = paths->words};
     struct cli_session session;
     enum dfs_status rc = DFS_OK;
 
-    for (int i = first; i < cli->options.arguments_count && rc == DFS_OK; i++) {
+    for (int i = first; i < cli->operands_count && rc == DFS_OK; i++) {
         char path[DFS_PATH_BYTES_MAX + 2];
 
-        rc = paths->only_folders ? cli_take_folder(cli, cli->options.arguments[i], path)
-                                 : cli_take_entry(cli, cli->options.arguments[i], path);
+        rc = paths->only_folders ? cli_take_folder(cli, cli->operands[i], path)
+                                 : cli_take_entry(cli, cli->operands[i], path);
         if (rc == DFS_OK && paths->with_parents)
             add_parents(&files, path);
         if (rc == DFS_OK)
@@ -91,7 +91,7 @@ enum dfs_status paths_run(struct paths *paths, int first)
     return rc;
 }
 
-enum dfs_status paths_target(const struct cli_options *cli, const char *typed, const char *path,
+enum dfs_status paths_target(const struct cli *cli, const char *typed, const char *path,
                              char ret_target[PATHS_TARGET_BYTES])
 {
     char folder[DFS_PATH_BYTES_MAX + 1];

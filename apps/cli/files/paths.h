@@ -6,7 +6,7 @@
 
 /* Such a command, with what all its requests share. Put it first in a struct of your own. */
 struct paths {
-    struct cli_options cli;
+    struct cli cli;
     const char *verb; /* "MKDIR" */
     /* Starts the call for job->file->path, with cli_job_done and &job->job. It may have further calls before that one: their `done` gets &job->job too
      * (transfer_job_of). */
@@ -23,7 +23,7 @@ enum dfs_status paths_run(struct paths *paths, int first);
 
 /* Reads the new path of something. "TO/" stands for the name of `path` in that folder. Returns -1, or the exit code after a message. */
 #define PATHS_TARGET_BYTES (2 * DFS_PATH_BYTES_MAX + 2)
-enum dfs_status paths_target(const struct cli_options *cli, const char *typed, const char *path,
+enum dfs_status paths_target(const struct cli *cli, const char *typed, const char *path,
                              char ret_target[PATHS_TARGET_BYTES]);
 
 #endif

@@ -69,7 +69,7 @@ static const struct dfs_option option_list[] = {
 };
 
 struct join {
-    struct cli_options cli;
+    struct cli cli;
     const char *given[OPTION_COUNT];
     const char *config_dir;
     const char *cluster; /* HOST[:PORT], as typed */
@@ -153,7 +153,7 @@ static enum dfs_status take_name(struct join *join)
 
 static enum dfs_status take_options(struct join *join, int argc, char **argv)
 {
-    struct cli_options *cli = &join->cli;
+    struct cli *cli = &join->cli;
     enum dfs_status rc = DFS_OK;
     int at;
 
@@ -168,7 +168,7 @@ static enum dfs_status take_options(struct join *join, int argc, char **argv)
     if (rc != DFS_OK ||
         (rc = cli_check_arguments(cli, 1, 1, "argument HOST (on which the token was created)")) != DFS_OK)
         return rc;
-    join->cluster = cli->options.arguments[0];
+    join->cluster = cli->operands[0];
     join->config_dir = option_or(join, OPTION_CONFIG_DIR, SERVICE_CONFIG_DIR);
     if (join->given[OPTION_ADDRESS] != NULL) {
         if (cluster_address(join->given[OPTION_ADDRESS], 0, join->address, &join->why) != DFS_OK)

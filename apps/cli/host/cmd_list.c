@@ -100,7 +100,7 @@ enum dfs_status cli_host_list(int argc, char **argv)
     static const struct dfs_option list[] = {HOST_OPTION_CONFIG_DIR, CLI_OPTIONS};
     const char *config_dir = NULL;
     struct cli_session session;
-    struct cli_options cli;
+    struct cli cli;
     json_t *hosts = NULL;
     int at;
     enum dfs_status rc;

@@ -162,10 +162,10 @@ static enum dfs_status update_gateway(void *ctx)
     return status == DFS_OK ? DFS_OK : cli_fail(WHAT, status, reconnect->why.text);
 }
 
-static enum dfs_status run(struct reconnect *reconnect, const struct cli_options *cli)
+static enum dfs_status run(struct reconnect *reconnect, const struct cli *cli)
 {
     const bool has_systemd = host_units_apply(reconnect->directory);
-    const enum dfs_status status = check(reconnect, cli->options.arguments[0]);
+    const enum dfs_status status = check(reconnect, cli->operands[0]);
     enum dfs_status rc = status == DFS_OK ? DFS_OK : cli_fail(WHAT, status, reconnect->why.text);
 
     if (rc == DFS_OK && control_has(reconnect->directory, "ca.pem"))
@@ -179,14 +179,14 @@ static enum dfs_status run(struct reconnect *reconnect, const struct cli_options
     else if (rc == DFS_OK)
         (void)printf("This host's servers now look for the cluster at %s.%s\n"
                      "Once you have run this command on all hosts, check the result with dfs status.\n",
-                     cli->options.arguments[0], reconnect->profile != NULL && !has_systemd ? " Restart dfs-s3." : "");
+                     cli->operands[0], reconnect->profile != NULL && !has_systemd ? " Restart dfs-s3." : "");
     return rc;
 }
 
 enum dfs_status cli_host_reconnect(int argc, char **argv)
 {
     struct reconnect reconnect = {.servers = NULL};
-    struct cli_options cli;
+    struct cli cli;
     int at;
     enum dfs_status rc;
 

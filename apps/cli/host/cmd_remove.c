@@ -37,7 +37,7 @@ static const struct dfs_option option_list[] = {
 };
 
 struct removal {
-    struct cli_options cli;
+    struct cli cli;
     const char *given[OPTION_COUNT];
     struct cli_session session;
     json_t *host;
@@ -391,7 +391,7 @@ static enum dfs_status remove_control(struct removal *removal)
     if (!removal->cli.json)
         (void)fprintf(stderr, "removing the control host, which takes up to a minute after a failure...\n");
     cli_session_close(&removal->session);
-    const enum dfs_status removed = host_step_command(cli_control, words, &result);
+    const enum dfs_status removed = host_step_command(words, &result);
     enum dfs_status rc = host_session_open(&removal->cli, removal->given[OPTION_CONFIG_DIR], &removal->session);
 
     removal->has_left_control = removed == DFS_OK;
@@ -501,7 +501,7 @@ static enum dfs_status remove_host(struct removal *removal)
 enum dfs_status cli_host_remove(int argc, char **argv)
 {
     struct removal removal = {.host = NULL};
-    struct cli_options *cli = &removal.cli;
+    struct cli *cli = &removal.cli;
     json_t *hosts = NULL;
     int at;
     enum dfs_status rc;
@@ -516,7 +516,7 @@ enum dfs_status cli_host_remove(int argc, char **argv)
         return rc;
     rc = host_inventory_read(&removal.session, removal.given[OPTION_CONFIG_DIR], &hosts);
     if (rc == DFS_OK)
-        rc = host_inventory_find(hosts, cli->options.arguments[0], &removal.host);
+        rc = host_inventory_find(hosts, cli->operands[0], &removal.host);
     for (size_t i = 0; i < json_array_size(hosts); i++)
         removal.control_hosts += !json_is_null(json_object_get(json_array_get(hosts, i), "control"));
     if (rc == DFS_OK)

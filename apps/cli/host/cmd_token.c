@@ -55,7 +55,7 @@ static const struct dfs_option option_list[] = {
 };
 
 struct command {
-    struct cli_options cli;
+    struct cli cli;
     const char *given[OPTION_COUNT];
     const char *directory;
     const char *life;
@@ -297,7 +297,7 @@ static enum dfs_status revoke_all(const struct command *command)
 
 static enum dfs_status run(struct command *command, int argc, char **argv)
 {
-    struct cli_options *cli = &command->cli;
+    struct cli *cli = &command->cli;
     int at;
     enum dfs_status rc;
 

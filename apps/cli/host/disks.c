@@ -20,7 +20,7 @@
 
 #define NUMBER_BYTES 5 /* "-128" and its end */
 
-enum dfs_status host_disks_add(struct host_disks *disks, const struct cli_options *cli, const char *typed, bool is_fast)
+enum dfs_status host_disks_add(struct host_disks *disks, const struct cli *cli, const char *typed, bool is_fast)
 {
     json_t *text = json_string(typed);
     const bool is_text = text != NULL && typed[0] != '\0';
@@ -242,7 +242,7 @@ enum dfs_status host_disks_check_cluster(const struct host_disks *disks, const s
 /* Configuring ------------------------------------------------------------------------------------------------------ */
 
 struct configuring {
-    struct cli_options cli;
+    struct cli cli;
     struct node_join_options options;
 };
 
@@ -277,7 +277,7 @@ static json_t *server_name_of(const char *config_dir, const struct host_disk *di
     return name;
 }
 
-enum dfs_status host_disk_configure(const struct cli_options *cli, const struct host_disk *disk, const char *host_name,
+enum dfs_status host_disk_configure(const struct cli *cli, const struct host_disk *disk, const char *host_name,
                                     struct node_join_options options)
 {
     if (disk->kind == HOST_DISK_CONFIGURED)

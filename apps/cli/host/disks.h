@@ -35,8 +35,7 @@ struct host_disks {
 };
 
 /* Adds the value of --disk or --fast-disk. Returns -1, or the exit code. */
-enum dfs_status host_disks_add(struct host_disks *disks, const struct cli_options *cli, const char *typed,
-                               bool is_fast);
+enum dfs_status host_disks_add(struct host_disks *disks, const struct cli *cli, const char *typed, bool is_fast);
 void host_disks_close(struct host_disks *disks);
 
 /* Finds out what each disk holds, and names it. It changes nothing. */
@@ -54,7 +53,7 @@ static inline bool host_disk_needs_certificate(const struct host_disk *disk)
 json_t *host_disk_server_name(const struct host_disks *disks, const struct host_disk *disk, const char *host_name);
 
 /* Configures the disk's data server in a child process. `options` lacks what `disk` has. Returns the exit code. */
-enum dfs_status host_disk_configure(const struct cli_options *cli, const struct host_disk *disk, const char *host_name,
+enum dfs_status host_disk_configure(const struct cli *cli, const struct host_disk *disk, const char *host_name,
                                     struct node_join_options options);
 
 /* For the command's result. A new reference. */

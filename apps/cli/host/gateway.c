@@ -114,7 +114,7 @@ static enum dfs_status write_state(void *ctx)
         status = making_text(setup->state.text, "password", "", setup->password, &why);
     if (status != DFS_OK)
         return cli_fail("JOIN", status, why.text);
-    const enum dfs_status rc = host_step_command(cli_login, login, NULL);
+    const enum dfs_status rc = host_step_command(login, NULL);
 
     if (rc != DFS_OK) {
         (void)fprintf(stderr,

@@ -5,7 +5,7 @@
 #include "apps/cli/host/disks.h"
 
 struct host_init {
-    const struct cli_options *cli;
+    const struct cli *cli;
     const char *config_dir;
     const char *address; /* HOST[:PORT], as typed; NULL: this host's name or address */
     const char *life;    /* of the token; NULL: the default */

@@ -20,7 +20,7 @@ static bool is_on_control_host(const char *config_dir)
     return access(control_path(config_dir != NULL ? config_dir : SERVICE_CONFIG_DIR, "meta.json").text, R_OK) == 0;
 }
 
-enum dfs_status host_session_open(const struct cli_options *cli, const char *config_dir, struct cli_session *session)
+enum dfs_status host_session_open(const struct cli *cli, const char *config_dir, struct cli_session *session)
 {
     if (config_dir != NULL || (cli->profile == NULL && getenv("DFS_PROFILE") == NULL && is_on_control_host(NULL)))
         return cli_host_session_administer(config_dir != NULL ? config_dir : SERVICE_CONFIG_DIR, 0, "HOST", session);

@@ -11,7 +11,7 @@
 
 /* Root on a control host needs no login, also in another directory than the default. `config_dir` may be NULL. Returns
  * 0, or the exit code. */
-enum dfs_status host_session_open(const struct cli_options *cli, const char *config_dir, struct cli_session *session);
+enum dfs_status host_session_open(const struct cli *cli, const char *config_dir, struct cli_session *session);
 
 /*
  * *ret_hosts gets an array of objects, in the order of their names. Returns 0, or the exit code.

@@ -13,7 +13,7 @@
 
 #define LIFE_MAX_S (INT64_C(30) * 86400)
 
-enum dfs_status host_invite_read_life(const struct cli_options *cli, const char *life, uint64_t *ret_life_s)
+enum dfs_status host_invite_read_life(const struct cli *cli, const char *life, uint64_t *ret_life_s)
 {
     struct dfs_why why;
     int64_t life_ns;

@@ -44,31 +44,31 @@ enum dfs_status host_step(enum dfs_status (*run)(void *ctx), void *ctx, json_t *
 }
 
 struct call {
-    enum dfs_status (*command)(int argc, char **argv);
     const char *const *words;
 };
 
 static enum dfs_status call_command(void *ctx)
 {
     const struct call *call = ctx;
-    char *argv[WORDS_MAX + 1] = {NULL};
-    int argc = 0;
+    char program[] = "dfs";
+    char *copies[WORDS_MAX] = {};
+    char *argv[WORDS_MAX + 2] = {program};
+    int count = 0;
 
-    for (; call->words[argc] != NULL; argc++) {
-        const size_t bytes = strlen(call->words[argc]) + 1;
+    for (; call->words[count] != nullptr; count++) {
+        const size_t bytes = strlen(call->words[count]) + 1;
 
-        DFS_ASSERT(argc < WORDS_MAX);
-        argv[argc] = memcpy(dfs_alloc(bytes), call->words[argc], bytes);
+        DFS_ASSERT(count < WORDS_MAX);
+        argv[count + 1] = copies[count] = memcpy(dfs_alloc(bytes), call->words[count], bytes);
     }
-    const enum dfs_status rc = call->command(argc, argv);
+    const enum dfs_status status = cli_run(count + 1, argv);
 
-    while (argc > 0)
-        dfs_free(argv[--argc]);
-    return rc;
+    while (count > 0)
+        dfs_free(copies[--count]);
+    return status;
 }
 
-enum dfs_status host_step_command(enum dfs_status (*command)(int argc, char **argv), const char *const words[],
-                                  json_t **ret_output)
+enum dfs_status host_step_command(const char *const words[], json_t **ret_output)
 {
-    return host_step(call_command, &(struct call){command, words}, ret_output);
+    return host_step(call_command, &(struct call){words}, ret_output);
 }

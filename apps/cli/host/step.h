@@ -11,7 +11,6 @@
 enum dfs_status host_step(enum dfs_status (*run)(void *ctx), void *ctx, json_t **ret_output);
 
 /* The same for a command of dfs. `words` are its name and arguments, and end with NULL. */
-enum dfs_status host_step_command(enum dfs_status (*command)(int argc, char **argv), const char *const words[],
-                                  json_t **ret_output);
+enum dfs_status host_step_command(const char *const words[], json_t **ret_output);
 
 #endif

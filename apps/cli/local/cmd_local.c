@@ -75,7 +75,7 @@ static const struct dfs_option local_list[] = {
 };
 
 struct local_options {
-    struct cli_options cli;
+    struct cli cli;
     struct local_cluster cluster;
     int64_t data; /* 0: not given */
     int64_t metadata;
@@ -373,7 +373,7 @@ static enum dfs_status wait_active(struct local_options *local)
     struct local_cluster *cluster = &local->cluster;
     const dfs_time_ns until = dfs_time_add(dfs_real_mono(), UP_MS * DFS_MILLISECONDS);
     char *profile = local_path(cluster, "profile", ".json");
-    struct cli_options cli = local->cli;
+    struct cli cli = local->cli;
     struct states states = {.active = 0};
     struct cli_session session;
     bool restarted[LOCAL_DAEMONS_MAX] = {false};
@@ -790,7 +790,7 @@ static enum dfs_status status_of(struct local_options *local)
 /* Returns -1, or the exit code. */
 static enum dfs_status take_s3_option(struct local_options *local, int at)
 {
-    const struct cli_options *cli = &local->cli;
+    const struct cli *cli = &local->cli;
     struct dfs_why why;
 
     local->wants_s3 = true;
@@ -812,7 +812,7 @@ static enum dfs_status take_s3_option(struct local_options *local, int at)
 
 static enum dfs_status take_options(struct local_options *local, int argc, char **argv, const char **ret_directory)
 {
-    struct cli_options *cli = &local->cli;
+    struct cli *cli = &local->cli;
     struct dfs_why why;
     int at;
 
@@ -864,7 +864,7 @@ enum dfs_status cli_local(int argc, char **argv)
         local->cluster.claim = -1;
         local->cluster.directory = directory != NULL ? dfs_path_absolute(directory) : dfs_local_default_directory();
         if (directory == NULL)
-            local_advise_directory(&local->cluster, local->cli.options.arguments[0]);
+            local_advise_directory(&local->cluster, local->cli.operands[0]);
         if (cli_is(&local->cli, "up"))
             rc = up(local);
         else

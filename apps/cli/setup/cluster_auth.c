@@ -46,8 +46,8 @@ static enum dfs_status make_all(struct cluster_files *files, const char *first, 
     return cluster_files_write(files, DFS_ROLE_AUTH, ret_why);
 }
 
-enum dfs_status cluster_auth(const struct cli_options *cli, const char *config_dir, const char *typed,
-                             const char *first, const char *out)
+enum dfs_status cluster_auth(const struct cli *cli, const char *config_dir, const char *typed, const char *first,
+                             const char *out)
 {
     struct cluster_files files = {.config_dir = config_dir, .out = out, .name = "auth"};
     char address[DFS_ADDRESS_TEXT_BYTES];

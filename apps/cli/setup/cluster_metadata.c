@@ -81,8 +81,7 @@ static enum dfs_status make_all(struct order *order, struct dfs_why *ret_why)
     return cluster_files_write(&order->files, DFS_ROLE_META, ret_why);
 }
 
-enum dfs_status cluster_metadata(const struct cli_options *cli, const char *config_dir, const char *address,
-                                 const char *out)
+enum dfs_status cluster_metadata(const struct cli *cli, const char *config_dir, const char *address, const char *out)
 {
     struct order order = {.files = {.config_dir = config_dir, .out = out, .name = "meta"}};
     struct dfs_why why = {.text = ""};

@@ -8,7 +8,6 @@
 
 /* Writes them for the host `address` ("HOST" or "HOST:PORT") into the new directory `out`. `config_dir` has the configurations of auth and of a metadata server
  * whose journal is in etcd. Returns the exit code. */
-enum dfs_status cluster_metadata(const struct cli_options *cli, const char *config_dir, const char *address,
-                                 const char *out);
+enum dfs_status cluster_metadata(const struct cli *cli, const char *config_dir, const char *address, const char *out);
 
 #endif

@@ -198,7 +198,7 @@ static void print_lost(const char *file, uint32_t number)
         file, number, number);
 }
 
-enum dfs_status cluster_secret(const struct cli_options *cli, const char *config_dir, const char *lost)
+enum dfs_status cluster_secret(const struct cli *cli, const char *config_dir, const char *lost)
 {
     struct dfs_why why = {.text = ""};
     uint32_t number = 0;

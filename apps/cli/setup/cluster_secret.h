@@ -6,6 +6,6 @@
 
 /* Adds it to the file that meta.json in config_dir names. With `lost`, the value of --lost, it declares that secret
  * lost instead. Returns the exit code. */
-enum dfs_status cluster_secret(const struct cli_options *cli, const char *config_dir, const char *lost);
+enum dfs_status cluster_secret(const struct cli *cli, const char *config_dir, const char *lost);
 
 #endif

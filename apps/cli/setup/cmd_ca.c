@@ -33,7 +33,7 @@ static const struct dfs_option ca_list[] = {
 };
 
 struct order {
-    const struct cli_options *cli;
+    const struct cli *cli;
     const char *given[CA_OPTIONS];
 };
 
@@ -72,8 +72,7 @@ static void print_end(const struct order *order, const char *file, const char *c
 static enum dfs_status show(const struct order *order)
 {
     char fingerprint[FINGERPRINT_TEXT_BYTES];
-    const char *file =
-        order->cli->options.arguments_count > 1 ? order->cli->options.arguments[1] : SERVICE_CONFIG_DIR "/ca.pem";
+    const char *file = order->cli->operands_count > 1 ? order->cli->operands[1] : SERVICE_CONFIG_DIR "/ca.pem";
     struct dfs_why why;
     char *text = NULL;
     enum dfs_status status = fingerprint_of_file(file, fingerprint, &why);
@@ -162,7 +161,7 @@ static enum dfs_status issue(const struct order *order)
     enum dfs_status status = DFS_OK;
     char *text = NULL;
 
-    if (!find_role(order->cli->options.arguments_count > 1 ? order->cli->options.arguments[1] : "", &role)) {
+    if (!find_role(order->cli->operands_count > 1 ? order->cli->operands[1] : "", &role)) {
         dfs_free(auth);
         return cli_bad_usage(order->cli,
                              "issue: specify the kind of server that the certificate is for: data, meta or auth");
@@ -329,7 +328,7 @@ static enum dfs_status renew_one(const struct order *order, const char *file)
 
 static enum dfs_status renew(const struct order *order)
 {
-    const int count = order->cli->options.arguments_count;
+    const int count = order->cli->operands_count;
     enum dfs_status rc = DFS_OK;
 
     if (count < 2)
@@ -338,7 +337,7 @@ static enum dfs_status renew(const struct order *order)
             "renew: missing argument; specify one or more daemon configuration files, such as " SERVICE_CONFIG_DIR
             "/meta.json");
     for (int i = 1; i < count; i++) {
-        const enum dfs_status one = renew_one(order, order->cli->options.arguments[i]);
+        const enum dfs_status one = renew_one(order, order->cli->operands[i]);
 
         rc = cli_worse(rc, one);
     }
@@ -388,7 +387,7 @@ static enum dfs_status list(const struct order *order)
 
 enum dfs_status cli_ca(int argc, char **argv)
 {
-    struct cli_options cli;
+    struct cli cli;
     struct order order = {.cli = &cli};
     int at;
 

@@ -99,7 +99,7 @@ static const struct dfs_option cluster_list[] = {
 };
 
 struct plan {
-    const struct cli_options *cli;
+    const struct cli *cli;
     const char *given[CLUSTER_OPTIONS];
     const char *config_dir;
     char *data_dir; /* absolute, because a relative path in a configuration file starts at that file */
@@ -425,8 +425,8 @@ static enum dfs_status init(struct plan *plan)
 static enum dfs_status create_for_host(void *ctx, const char *address)
 {
     struct plan *plan = ctx;
-    const struct cli_options *own = plan->cli;
-    struct cli_options cli = *own;
+    const struct cli *own = plan->cli;
+    struct cli cli = *own;
 
     cli.json = true;
     plan->cli = &cli;
@@ -573,7 +573,7 @@ static enum dfs_status token(struct plan *plan)
 
 static const struct archive_verb {
     const char *name;
-    enum dfs_status (*run)(const struct cli_options *cli, const struct backup_options *options);
+    enum dfs_status (*run)(const struct cli *cli, const struct backup_options *options);
 } archive_verbs[] = {{"backup", cluster_backup}, {"verify", cluster_verify}, {"restore", cluster_restore}};
 
 static enum dfs_status check_one_key(const struct plan *plan)
@@ -615,7 +615,7 @@ static enum dfs_status run_archive_verb(struct plan *plan, const struct archive_
         return rc;
     char *data_dir = dfs_path_absolute(option_or(plan->given[CLUSTER_DATA_DIR], SERVICE_DATA_DIR));
     struct local_cluster local;
-    const struct backup_options options = {.archive = plan->cli->options.arguments[1],
+    const struct backup_options options = {.archive = plan->cli->operands[1],
                                            .local = load_local(plan, &local) ? &local : NULL,
                                            .config_dir = plan->config_dir,
                                            .data_dir = data_dir,
@@ -637,12 +637,12 @@ static enum dfs_status run_archive_verb(struct plan *plan, const struct archive_
 
 static enum dfs_status scenario(const struct plan *plan)
 {
-    if (plan->cli->options.arguments_count > 1)
+    if (plan->cli->operands_count > 1)
         return cli_bad_usage(plan->cli, "scenario prints to standard output; run: dfs cluster scenario > FILE");
     return cli_cluster_scenario(plan->cli);
 }
 
-static enum dfs_status run(struct plan *plan, struct cli_options *cli, int argc, char **argv)
+static enum dfs_status run(struct plan *plan, struct cli *cli, int argc, char **argv)
 {
     const char *verb;
     int at;
@@ -669,20 +669,20 @@ static enum dfs_status run(struct plan *plan, struct cli_options *cli, int argc,
     if (strcmp(verb, "scenario") == 0)
         return scenario(plan);
     if (strcmp(verb, "metadata") == 0 || strcmp(verb, "auth") == 0) {
-        if (cli->options.arguments_count != 2 || plan->given[CLUSTER_OUT] == NULL)
+        if (cli->operands_count != 2 || plan->given[CLUSTER_OUT] == NULL)
             return cli_bad_usage(cli, "%s: requires the argument HOST and the option --out DIR", verb);
         if (control_has_peers(plan->config_dir))
             return cli_bad_usage(cli, "%s: this cluster has control hosts; add one with: dfs control token NAME", verb);
         if (verb[0] == 'a') {
             rc = check_plan(plan);
-            return rc != DFS_OK ? rc
-                                : cluster_auth(cli, plan->config_dir, cli->options.arguments[1], plan->address,
-                                               plan->given[CLUSTER_OUT]);
+            return rc != DFS_OK
+                       ? rc
+                       : cluster_auth(cli, plan->config_dir, cli->operands[1], plan->address, plan->given[CLUSTER_OUT]);
         }
-        return cluster_metadata(cli, plan->config_dir, cli->options.arguments[1], plan->given[CLUSTER_OUT]);
+        return cluster_metadata(cli, plan->config_dir, cli->operands[1], plan->given[CLUSTER_OUT]);
     }
-    if (cli->options.arguments_count > 1)
-        return cli_bad_usage(cli, "unexpected argument \"%s\"", dfs_quote_text(cli->options.arguments[1]).text);
+    if (cli->operands_count > 1)
+        return cli_bad_usage(cli, "unexpected argument \"%s\"", dfs_quote_text(cli->operands[1]).text);
     if (strcmp(verb, "init") == 0) {
         plan->data_dir = dfs_path_absolute(option_or(plan->given[CLUSTER_DATA_DIR], SERVICE_DATA_DIR));
         rc = init_host(plan);
@@ -697,7 +697,7 @@ static enum dfs_status run(struct plan *plan, struct cli_options *cli, int argc,
 enum dfs_status cli_cluster(int argc, char **argv)
 {
     struct plan plan = {.port = 0};
-    struct cli_options cli;
+    struct cli cli;
     const enum dfs_status rc = run(&plan, &cli, argc, argv);
 
     host_disks_close(&plan.disks);

@@ -53,7 +53,7 @@ static const struct dfs_option option_list[] = {
 };
 
 struct command {
-    struct cli_options cli;
+    struct cli cli;
     const char *given[OPTION_COUNT];
     json_t *lost; /* all values of --lost */
     const char *directory;
@@ -541,7 +541,7 @@ static enum dfs_status run(struct command *command, int argc, char **argv)
         {run_remove, 1, 1, "argument NAME"},
         {run_recover, 0, 0, ""},
     };
-    struct cli_options *cli = &command->cli;
+    struct cli *cli = &command->cli;
     int at;
 
     cli_options_init(cli, "control", option_list, sizeof option_list / sizeof option_list[0]);
@@ -559,8 +559,8 @@ static enum dfs_status run(struct command *command, int argc, char **argv)
         cli_check_arguments(cli, 1 + verbs[verb].least, 1 + verbs[verb].most, verbs[verb].argument);
 
     command->directory = option_or(command, OPTION_CONFIG_DIR, SERVICE_CONFIG_DIR);
-    command->arguments = cli->options.arguments + 1;
-    command->count = cli->options.arguments_count - 1;
+    command->arguments = cli->operands + 1;
+    command->count = cli->operands_count - 1;
     (void)signal(SIGPIPE, SIG_IGN);
     return rc != DFS_OK ? rc : verbs[verb].run(command);
 }

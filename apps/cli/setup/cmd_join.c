@@ -69,7 +69,7 @@ static const struct dfs_option join_list[] = {
 };
 
 struct join {
-    const struct cli_options *cli;
+    const struct cli *cli;
     const char *given[JOIN_OPTIONS];
     const char *config_dir;
     char *disk;
@@ -444,7 +444,7 @@ bool node_join_name_is_free(const char *name)
 
 static enum dfs_status take_token(struct join *join)
 {
-    const struct cli_options *cli = join->cli;
+    const struct cli *cli = join->cli;
     struct dfs_why why;
 
     if (join->given[JOIN_TOKEN] == NULL)
@@ -468,7 +468,7 @@ static enum dfs_status take_token(struct join *join)
 
 static enum dfs_status take(struct join *join, const char *cluster)
 {
-    const struct cli_options *cli = join->cli;
+    const struct cli *cli = join->cli;
     const char *metadata = join->given[JOIN_METADATA];
     struct dfs_address_list list;
     struct dfs_why why;
@@ -509,7 +509,7 @@ static enum dfs_status take_and_run(struct join *join, const char *cluster)
     return rc;
 }
 
-enum dfs_status node_join(const struct cli_options *cli, const struct node_join_options *options)
+enum dfs_status node_join(const struct cli *cli, const struct node_join_options *options)
 {
     struct join join = {.cli = cli,
                         .config_dir = options->config_dir,
@@ -532,7 +532,7 @@ enum dfs_status node_join(const struct cli_options *cli, const struct node_join_
 enum dfs_status cli_node_join(int argc, char **argv)
 {
     struct join join = {.port = 0};
-    struct cli_options cli;
+    struct cli cli;
     int at;
     enum dfs_status rc;
 
@@ -549,7 +549,7 @@ enum dfs_status cli_node_join(int argc, char **argv)
     join.server_name = join.given[JOIN_NAME];
     rc = take_token(&join);
     if (rc == DFS_OK)
-        rc = take_and_run(&join, cli.options.arguments[0]);
+        rc = take_and_run(&join, cli.operands[0]);
     dfs_wipe(&join.token, sizeof join.token);
     return rc;
 }

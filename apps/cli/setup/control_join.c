@@ -402,7 +402,7 @@ static enum dfs_status run(struct join *join)
     return status == DFS_OK ? write_files(join) : status;
 }
 
-static void print_result(const struct cli_options *cli, const struct control_local *local, bool was_joined)
+static void print_result(const struct cli *cli, const struct control_local *local, bool was_joined)
 {
     if (cli->json) {
         cli_print_json(json_pack("{s:s, s:b}", "name", local->name, "witness", local->is_witness));
@@ -502,7 +502,7 @@ enum dfs_status control_join_check(const struct control_join_options *options, e
     return join_free(join, status == DFS_OK ? check(join) : status, ret_why);
 }
 
-enum dfs_status control_join(const struct cli_options *cli, const struct control_join_options *options)
+enum dfs_status control_join(const struct cli *cli, const struct control_join_options *options)
 {
     struct join *join = join_new(options);
     enum control_standing standing = CONTROL_STRANGER;

@@ -14,7 +14,7 @@ struct control_join_options {
 };
 
 /* Returns the exit code. */
-enum dfs_status control_join(const struct cli_options *cli, const struct control_join_options *options);
+enum dfs_status control_join(const struct cli *cli, const struct control_join_options *options);
 
 /* FORMER: it has the files of a control host, but the cluster does not list it. */
 enum control_standing { CONTROL_STRANGER, CONTROL_MEMBER, CONTROL_FORMER };

@@ -184,7 +184,7 @@ static enum dfs_status leave_etcd(struct recovery *recovery)
     return control_write_json(directory, "meta.json", config, &recovery->why);
 }
 
-enum dfs_status control_recover(const struct cli_options *cli, const struct control_local *local,
+enum dfs_status control_recover(const struct cli *cli, const struct control_local *local,
                                 const struct control_recover_options *options)
 {
     const bool is_confirmed = options->is_confirmed;

@@ -12,7 +12,7 @@ struct control_recover_options {
 };
 
 /* Returns the exit code. The agent does the rest when it starts (apps/control/restored.h). */
-enum dfs_status control_recover(const struct cli_options *cli, const struct control_local *local,
+enum dfs_status control_recover(const struct cli *cli, const struct control_local *local,
                                 const struct control_recover_options *options);
 
 #endif

@@ -29,7 +29,7 @@ struct node_join_options {
 
 /* Writes the configuration and the certificate, and creates the store. Root becomes the services' user. Returns the
  * exit code. */
-enum dfs_status node_join(const struct cli_options *cli, const struct node_join_options *options);
+enum dfs_status node_join(const struct cli *cli, const struct node_join_options *options);
 
 /* Whether a data server's files may have this name. */
 bool node_join_name_is_free(const char *name);

@@ -52,7 +52,7 @@ static const struct dfs_option mirror_list[] = {
 };
 
 struct command {
-    struct cli_options cli;
+    struct cli cli;
     struct mirror mirror;
     const char *to_profile;
     bool has[DRY_RUN + 1];
@@ -91,7 +91,7 @@ static enum dfs_status take_option(struct command *command, int at)
 
 static enum dfs_status read_command(struct command *command, int argc, char **argv)
 {
-    struct cli_options *cli = &command->cli;
+    struct cli *cli = &command->cli;
     enum dfs_status rc = DFS_OK;
     int at = DFS_OPTIONS_END;
 
@@ -100,7 +100,7 @@ static enum dfs_status read_command(struct command *command, int argc, char **ar
         rc = take_option(command, at);
     if (rc != DFS_OK || at == DFS_OPTIONS_BAD)
         return DFS_BAD_USAGE;
-    rc = cli_check_arguments(cli, 2, 2, cli->options.arguments_count == 0 ? "argument DIR" : "argument TARGET");
+    rc = cli_check_arguments(cli, 2, 2, cli->operands_count == 0 ? "argument DIR" : "argument TARGET");
     if (rc != DFS_OK)
         return rc;
     if (command->has[LOCAL] == (command->to_profile != NULL))
@@ -115,10 +115,10 @@ static enum dfs_status read_command(struct command *command, int argc, char **ar
     if (command->has[STRICT] && !command->has[VERIFY])
         return cli_bad_usage(cli, "--strict requires --verify");
     command->mirror.is_strict = command->has[STRICT];
-    command->mirror.store.path = cli->options.arguments[1];
+    command->mirror.store.path = cli->operands[1];
     if (command->mirror.store.path[0] == '\0' || (!command->has[LOCAL] && command->to_profile[0] == '\0'))
         return cli_bad_usage(cli, "the target or its profile is empty; name a new or empty directory");
-    rc = cli_take_folder(cli, cli->options.arguments[0], command->directory);
+    rc = cli_take_folder(cli, cli->operands[0], command->directory);
     return rc != DFS_OK || command->has[LOCAL] ? rc : cli_take_folder(cli, command->mirror.store.path, command->target);
 }
 
@@ -272,7 +272,7 @@ enum dfs_status cli_mirror(int argc, char **argv)
 
     if (rc != DFS_OK)
         return rc;
-    struct cli_options other = command.cli;
+    struct cli other = command.cli;
 
     other.profile = command.to_profile;
     rc = cli_session_open(&command.source, &command.cli, true, "MIRROR");

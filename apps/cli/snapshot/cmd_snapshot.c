@@ -11,7 +11,7 @@
 
 /* A subcommand with the arguments DIR and NAME. */
 struct order {
-    struct cli_options cli;
+    struct cli cli;
     char folder[DFS_PATH_BYTES_MAX + 1];
     const char *name;
     bool has_duration; /* as a third argument */
@@ -19,7 +19,7 @@ struct order {
     char warning[DFS_WORDS_BYTES_MAX + 1];
 };
 
-enum dfs_status cli_read_duration(const struct cli_options *cli, const char *option, uint64_t *ret_ms)
+enum dfs_status cli_read_duration(const struct cli *cli, const char *option, uint64_t *ret_ms)
 {
     const char *dashes = strcmp(option, "DURATION") == 0 ? "" : "--";
     struct dfs_why why;
@@ -37,19 +37,19 @@ enum dfs_status cli_read_duration(const struct cli_options *cli, const char *opt
 static enum dfs_status take_arguments(struct order *order, int at)
 {
     static const char *const missing[] = {"argument DIR", "argument NAME", "argument DURATION"};
-    const struct cli_options *cli = &order->cli;
+    const struct cli *cli = &order->cli;
     const int count = 2 + order->has_duration;
 
     if (at == DFS_OPTIONS_BAD)
         return DFS_BAD_USAGE;
-    const enum dfs_status rc = cli_check_arguments(cli, count, count, missing[cli->options.arguments_count % 3]);
+    const enum dfs_status rc = cli_check_arguments(cli, count, count, missing[cli->operands_count % 3]);
 
     if (rc != DFS_OK)
         return rc;
-    if (cli->options.arguments[0][0] == '\0')
+    if (cli->operands[0][0] == '\0')
         return cli_bad_usage(cli, "the directory is empty; use / for the top directory");
-    order->name = cli->options.arguments[1];
-    return cli_take_folder(cli, cli->options.arguments[0], order->folder);
+    order->name = cli->operands[1];
+    return cli_take_folder(cli, cli->operands[0], order->folder);
 }
 
 static void take_change(void *ctx, const struct dfs_client_result *result)
@@ -130,7 +130,7 @@ static enum dfs_status keep_or_release(int argc, char **argv, bool keeps)
     enum dfs_status rc = take_arguments(&order, cli_options_next(&order.cli, argc, argv));
 
     if (rc == DFS_OK && keeps) {
-        order.cli.options.value = order.cli.options.arguments[2];
+        order.cli.options.value = order.cli.operands[2];
         rc = cli_read_duration(&order.cli, "DURATION", &request.keep_ms);
     }
     if (rc != DFS_OK)
@@ -306,7 +306,7 @@ static enum dfs_status read_and_print(void *ctx)
     return rc;
 }
 
-static enum dfs_status show(const struct cli_options *cli, const char *folder, const char *doomed)
+static enum dfs_status show(const struct cli *cli, const char *folder, const char *doomed)
 {
     struct cli_session session;
     enum dfs_status rc = cli_session_open(&session, cli, true, "SNAPSHOTS");
@@ -322,16 +322,16 @@ enum dfs_status cli_snapshot_list(int argc, char **argv)
 {
     static const struct dfs_option list[] = {CLI_OPTIONS};
     char folder[DFS_PATH_BYTES_MAX + 1];
-    struct cli_options cli;
+    struct cli cli;
 
     cli_options_init(&cli, "snapshot list", list, sizeof list / sizeof list[0]);
     if (cli_options_next(&cli, argc, argv) == DFS_OPTIONS_BAD)
         return DFS_BAD_USAGE;
     enum dfs_status rc = cli_check_arguments(&cli, 0, 1, "argument DIR");
 
-    if (rc == DFS_OK && cli.options.arguments_count == 1)
-        rc = cli_take_folder(&cli, cli.options.arguments[0], folder);
-    return rc != DFS_OK ? rc : show(&cli, cli.options.arguments_count == 1 ? folder : NULL, NULL);
+    if (rc == DFS_OK && cli.operands_count == 1)
+        rc = cli_take_folder(&cli, cli.operands[0], folder);
+    return rc != DFS_OK ? rc : show(&cli, cli.operands_count == 1 ? folder : NULL, NULL);
 }
 
 enum dfs_status cli_snapshot_delete(int argc, char **argv)

@@ -17,7 +17,7 @@ enum dfs_status cli_snapshot_restore(int argc, char **argv);
 
 /* Reads the value of the option that was found last as a duration of at least 1 s. Returns -1, or the exit code after
  * printing what is wrong. */
-enum dfs_status cli_read_duration(const struct cli_options *cli, const char *option, uint64_t *ret_ms);
+enum dfs_status cli_read_duration(const struct cli *cli, const char *option, uint64_t *ret_ms);
 
 /* The snapshot that dfs snapshot restore takes first has this name, a hyphen and a number. */
 #define RESTORE_UNDO_NAME "before-restore"

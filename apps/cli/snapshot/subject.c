@@ -6,7 +6,7 @@ enum dfs_status subject_run(struct subject *subject, int argc, char **argv)
 {
     static const struct dfs_option list[] = {
         {"dry-run", 0, NULL, "list what would be added (+), modified (M), removed (-) or renamed (R)"}, CLI_OPTIONS};
-    struct cli_options *cli = &subject->cli;
+    struct cli *cli = &subject->cli;
     struct cli_session session;
     const struct dfs_sync_tree live = {DFS_SITE_FIRST, .path = subject->directory};
     struct tree_run run = {
@@ -22,12 +22,12 @@ enum dfs_status subject_run(struct subject *subject, int argc, char **argv)
         return DFS_BAD_USAGE;
     while (least < 3 && subject->arguments[least] != NULL)
         least++;
-    const int given = cli->options.arguments_count;
+    const int given = cli->operands_count;
     enum dfs_status rc =
         cli_check_arguments(cli, least, subject->arguments_max, subject->arguments[given < least ? given : 0]);
 
     if (rc == DFS_OK)
-        rc = cli_take_folder(cli, cli->options.arguments[0], subject->directory);
+        rc = cli_take_folder(cli, cli->operands[0], subject->directory);
     if (rc != DFS_OK)
         return rc;
     rc = cli_session_open(&session, cli, true, subject->verb);

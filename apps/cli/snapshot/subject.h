@@ -15,7 +15,7 @@ struct subject {
     enum dfs_status (*run)(struct subject *subject, struct tree_run *run);
     bool has_dry_run; /* that option sets run->lists */
 
-    struct cli_options cli;
+    struct cli cli;
     char directory[DFS_PATH_BYTES_MAX + 1];
     char only[DFS_PATH_BYTES_MAX + 1];
     struct tree_snapshots snapshots;

@@ -107,7 +107,7 @@ static void file_done(const struct transfer_job *job, uint64_t ms, void *ctx)
 
 /* The command ------------------------------------------------------------------------------------------------------------ */
 
-static enum dfs_status take_option(struct bench *bench, struct cli_options *cli, int at)
+static enum dfs_status take_option(struct bench *bench, struct cli *cli, int at)
 {
     struct dfs_why why;
     int word = 0;
@@ -196,7 +196,7 @@ static void print_lap(const char *name, const struct bench *bench, const struct 
                  (double)lap->p99_us / 1000);
 }
 
-static enum dfs_status measure(struct cli_session *session, const struct cli_options *cli, struct transfer *transfer,
+static enum dfs_status measure(struct cli_session *session, const struct cli *cli, struct transfer *transfer,
                                struct bench *bench)
 {
     const struct lap put = run_lap(session, transfer, start_put, bench);
@@ -228,7 +228,7 @@ enum dfs_status cli_bench(int argc, char **argv)
     struct bench bench = {.size = SIZE_DEFAULT, .files = FILES_DEFAULT};
     struct transfer transfer = {0};
     struct cli_session session;
-    struct cli_options cli;
+    struct cli cli;
     uint32_t random = 0;
     int at;
     enum dfs_status rc;

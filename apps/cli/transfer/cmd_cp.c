@@ -26,7 +26,7 @@ static const struct dfs_option cp_list[] = {
 
 /* A file's `local` is the path of its source. */
 struct cp {
-    struct cli_options cli;
+    struct cli cli;
     struct dfs_put_options how;
     unsigned flags;
     bool is_recursive;
@@ -158,8 +158,8 @@ static bool is_only_a_file(struct cli_session *session, const char *path)
 /* Names the targets as cp does. Returns -1, or the exit code. */
 static enum dfs_status collect(struct cp *cp, struct cli_session *session)
 {
-    const int sources = cp->cli.options.arguments_count - 1;
-    const char *typed = cp->cli.options.arguments[sources];
+    const int sources = cp->cli.operands_count - 1;
+    const char *typed = cp->cli.operands[sources];
     char folder[DFS_PATH_BYTES_MAX + 1];
     char target[DFS_PATH_BYTES_MAX + 2];
     enum dfs_status rc = cli_take_folder(&cp->cli, typed, folder);
@@ -176,8 +176,8 @@ static enum dfs_status collect(struct cp *cp, struct cli_session *session)
         return cli_fail("COPY", found.status, found.words);
     (void)snprintf(target, sizeof target, "%s%s", folder, found.status == DFS_OK ? "/" : "");
     for (int i = 0; i < sources && rc == DFS_OK; i++)
-        rc = cp->is_recursive ? add_any(cp, session, cp->cli.options.arguments[i], target)
-                              : add_file(cp, cp->cli.options.arguments[i], target);
+        rc = cp->is_recursive ? add_any(cp, session, cp->cli.operands[i], target)
+                              : add_file(cp, cp->cli.operands[i], target);
     if (rc == DFS_OK && (sources > 1 || cp->directories.count > 0) && is_only_a_file(session, folder))
         return cli_bad_usage(&cp->cli, "the target \"%s\" is a file; name a directory", dfs_quote_text(folder).text);
     return rc == DFS_OK ? transfer_check_names(&cp->cli, &cp->transfer, false) : rc;
@@ -318,11 +318,10 @@ enum dfs_status cli_cp(int argc, char **argv)
     }
     if (at == DFS_OPTIONS_BAD)
         return DFS_BAD_USAGE;
-    rc = cli_check_arguments(&cp.cli, 2, INT32_MAX,
-                             cp.cli.options.arguments_count == 0 ? "argument SOURCE" : "argument TARGET");
+    rc = cli_check_arguments(&cp.cli, 2, INT32_MAX, cp.cli.operands_count == 0 ? "argument SOURCE" : "argument TARGET");
     if (rc != DFS_OK)
         return rc;
-    if (cp.is_exact && (!cp.is_recursive || cp.how.if_absent || cp.cli.options.arguments_count > 2))
+    if (cp.is_exact && (!cp.is_recursive || cp.how.if_absent || cp.cli.operands_count > 2))
         return cli_bad_usage(&cp.cli, "--exact needs -r and a single source, and cannot be used with --if-absent");
     if (cp.is_forced && !cp.is_recursive)
         return cli_bad_usage(&cp.cli, "--force needs -r");

@@ -46,7 +46,7 @@ struct get {
     bool json;
 };
 
-static enum dfs_status take_range(struct get *get, const struct cli_options *cli)
+static enum dfs_status take_range(struct get *get, const struct cli *cli)
 {
     const char *value = cli->options.value;
     const char *dash = strchr(value, '-');
@@ -68,7 +68,7 @@ static enum dfs_status take_range(struct get *get, const struct cli_options *cli
         dfs_quote_text(value).text);
 }
 
-static enum dfs_status take_option(struct get *get, struct cli_options *cli, int at)
+static enum dfs_status take_option(struct get *get, struct cli *cli, int at)
 {
     switch (at) {
     case GET_RECURSIVE:
@@ -181,10 +181,10 @@ static void file_done(const struct transfer_job *job, uint64_t ms, void *ctx)
 }
 
 /* -1, or the exit code. */
-static enum dfs_status collect(const struct cli_options *cli, struct transfer *transfer)
+static enum dfs_status collect(const struct cli *cli, struct transfer *transfer)
 {
-    const int paths = cli->options.arguments_count - 1;
-    const char *local = cli->options.arguments[paths];
+    const int paths = cli->operands_count - 1;
+    const char *local = cli->operands[paths];
     const bool is_output = descriptor_of(local) >= 0;
     const bool is_below = !is_output && dfs_directory_exists(local);
 
@@ -192,10 +192,10 @@ static enum dfs_status collect(const struct cli_options *cli, struct transfer *t
         return cli_bad_usage(cli,
                              is_output ? "only one file can be written to standard output; unexpected argument \"%s\""
                                        : "target \"%s\" is not a directory, but several paths were given",
-                             dfs_quote_text(is_output ? cli->options.arguments[1] : local).text);
+                             dfs_quote_text(is_output ? cli->operands[1] : local).text);
     for (int i = 0; i < paths; i++) {
         const char *path;
-        const enum dfs_status bad = cli_take_path(cli, cli->options.arguments[i], &path);
+        const enum dfs_status bad = cli_take_path(cli, cli->operands[i], &path);
         char *base = bad == DFS_OK ? dfs_path_base(path) : NULL;
         char *target = is_below && bad == DFS_OK ? dfs_path_join(local, dfs_path_unescape(base)) : NULL;
 
@@ -221,11 +221,11 @@ static enum dfs_status sync_descriptor(const char *what, const char *local)
 
 /* dfs get ---------------------------------------------------------------------------------------------------------- */
 
-static enum dfs_status get_files(struct get *get, const struct cli_options *cli)
+static enum dfs_status get_files(struct get *get, const struct cli *cli)
 {
     static const struct transfer_words words[] = {{DFS_IS_A_FOLDER, "is a directory; use -r to download it"},
                                                   {DFS_OK, NULL}};
-    const char *local = cli->options.arguments[cli->options.arguments_count - 1];
+    const char *local = cli->operands[cli->operands_count - 1];
     struct transfer transfer = {.words = words};
     struct cli_session session;
     char what[TRANSFER_WHAT_BYTES];
@@ -295,9 +295,9 @@ static enum dfs_status write_tree(struct get *get, struct cli_session *session, 
     return rc;
 }
 
-static enum dfs_status check_folder(const struct get *get, const struct cli_options *cli)
+static enum dfs_status check_folder(const struct get *get, const struct cli *cli)
 {
-    const char *local = cli->options.arguments[1];
+    const char *local = cli->operands[1];
 
     if (get->has_range || get->how.version != 0)
         return cli_bad_usage(cli, "--range and --version cannot be used with -r");
@@ -315,13 +315,13 @@ static enum dfs_status check_folder(const struct get *get, const struct cli_opti
 }
 
 /* Writes everything below a folder of the cluster. A path without a folder may be a file. */
-static enum dfs_status get_folder(struct get *get, const struct cli_options *cli)
+static enum dfs_status get_folder(struct get *get, const struct cli *cli)
 {
     char folder[DFS_PATH_BYTES_MAX + 1];
     struct transfer single = {0};
     struct dfs_tree_entry entry;
     struct cli_session session;
-    enum dfs_status rc = cli_take_folder(cli, cli->options.arguments[0], folder);
+    enum dfs_status rc = cli_take_folder(cli, cli->operands[0], folder);
 
     if (rc == DFS_OK)
         rc = check_folder(get, cli);
@@ -337,7 +337,7 @@ static enum dfs_status get_folder(struct get *get, const struct cli_options *cli
     bool is_plain_file = false;
 
     if (entry.item.kind == DFS_KIND_FOLDER) {
-        rc = write_tree(get, &session, folder, cli->options.arguments[1], false);
+        rc = write_tree(get, &session, folder, cli->operands[1], false);
     } else if (status != DFS_OK) {
         rc = fault_report("GET", folder);
     } else if (!patterns_exclude(&get->tree.patterns, slash != NULL ? slash + 1 : folder)) {
@@ -353,7 +353,7 @@ static enum dfs_status get_folder(struct get *get, const struct cli_options *cli
 
 static enum dfs_status run_command(struct get *get, int argc, char **argv)
 {
-    struct cli_options cli;
+    struct cli cli;
     int at;
     enum dfs_status rc;
 
@@ -367,12 +367,12 @@ static enum dfs_status run_command(struct get *get, int argc, char **argv)
         return DFS_BAD_USAGE;
     get->json = cli.json;
     rc = cli_check_arguments(&cli, 2, get->recursive ? 2 : INT32_MAX,
-                             cli.options.arguments_count == 0 ? "argument PATH" : "argument LOCAL");
+                             cli.operands_count == 0 ? "argument PATH" : "argument LOCAL");
     if (rc != DFS_OK || (rc = tree_options_check(&cli, &get->tree, get->recursive)) != DFS_OK)
         return rc;
     if (get->recursive)
         return get_folder(get, &cli);
-    if (get->how.version != 0 && cli.options.arguments_count > 2)
+    if (get->how.version != 0 && cli.operands_count > 2)
         return cli_bad_usage(&cli, "--version cannot be used with several paths");
     return get_files(get, &cli);
 }

@@ -62,7 +62,7 @@ struct put {
 
 /* Options ---------------------------------------------------------------------------------------------------------- */
 
-static enum dfs_status take_option(struct put *put, struct cli_options *cli, int at)
+static enum dfs_status take_option(struct put *put, struct cli *cli, int at)
 {
     const char *value = cli->options.value;
     struct dfs_why why;
@@ -127,7 +127,7 @@ static void note_file(struct tree_run *run, const struct dfs_sync_report *report
 }
 
 /* Directories with overlapping targets are merged, unless two of their files collide. Returns -1, or the exit code. */
-static enum dfs_status check_overlap(struct put *put, const struct cli_options *cli, struct cli_session *session)
+static enum dfs_status check_overlap(struct put *put, const struct cli *cli, struct cli_session *session)
 {
     struct transfer *names = &put->names;
     bool overlaps = false;
@@ -181,10 +181,10 @@ static bool is_excluded(const struct put *put, const char *local)
 
 /* Names the targets as cp does: several files, or a path that ends in "/", go below the path under their own names.
  * Returns -1, or the exit code. */
-static enum dfs_status collect(struct put *put, const struct cli_options *cli)
+static enum dfs_status collect(struct put *put, const struct cli *cli)
 {
-    const int locals = cli->options.arguments_count - 1;
-    const char *typed = cli->options.arguments[locals];
+    const int locals = cli->operands_count - 1;
+    const char *typed = cli->operands[locals];
     /* With -r, "." is more likely the operand of a get, and --delete would then empty the cluster. */
     const bool is_top = !put->recursive && (strcmp(typed, ".") == 0 || strcmp(typed, "./") == 0);
     const char *path = is_top ? "" : cli_path(typed);
@@ -198,7 +198,7 @@ static enum dfs_status collect(struct put *put, const struct cli_options *cli)
         path = folder;
     put->nests = is_below;
     for (int i = 0; i < locals && rc == DFS_OK; i++) {
-        const char *local = cli->options.arguments[i];
+        const char *local = cli->operands[i];
 
         if (put->tree.patterns.count > 0 && is_excluded(put, local))
             continue;
@@ -375,10 +375,10 @@ static enum dfs_status put_all(struct put *put, struct cli_session *session)
 }
 
 /* Returns -1, or the exit code. With -r, files get their owners as part of an import. */
-static enum dfs_status check_owners(struct put *put, const struct cli_options *cli, struct cli_session *session)
+static enum dfs_status check_owners(struct put *put, const struct cli *cli, struct cli_session *session)
 {
     const bool may_replace = !put->recursive && !put->how.if_absent && (put->tree.given & 1u << TREE_FORCE) == 0;
-    const char *target = cli->options.arguments[cli->options.arguments_count - 1];
+    const char *target = cli->operands[cli->operands_count - 1];
     const enum dfs_status rc =
         may_replace ? overwrites_check_put(session, &put->files, target + strspn(target, "/")) : DFS_OK;
 
@@ -391,7 +391,7 @@ static enum dfs_status run_command(struct put *put, int argc, char **argv)
 {
     struct cli_session session;
     char what[TRANSFER_WHAT_BYTES];
-    struct cli_options cli;
+    struct cli cli;
     int at;
     enum dfs_status rc;
 
@@ -404,7 +404,7 @@ static enum dfs_status run_command(struct put *put, int argc, char **argv)
     if (at == DFS_OPTIONS_BAD)
         return DFS_BAD_USAGE;
     put->json = cli.json;
-    rc = cli_check_arguments(&cli, 2, INT32_MAX, cli.options.arguments_count == 0 ? "argument LOCAL" : "argument PATH");
+    rc = cli_check_arguments(&cli, 2, INT32_MAX, cli.operands_count == 0 ? "argument LOCAL" : "argument PATH");
     if (rc != DFS_OK || (rc = tree_options_check(&cli, &put->tree, put->recursive)) != DFS_OK)
         return rc;
     rc = collect(put, &cli);

@@ -10,7 +10,7 @@
 #define FILE_BYTES_MAX ((size_t)1 << 20)
 #define BYTE_ORDER_MARK "\xef\xbb\xbf"
 
-enum dfs_status excludes_add(const struct cli_options *cli, struct patterns *patterns, const char *text, bool includes)
+enum dfs_status excludes_add(const struct cli *cli, struct patterns *patterns, const char *text, bool includes)
 {
     char rule[PATTERN_BYTES_MAX + sizeof "+ ."]; /* a pattern that is cut is still too long */
 
@@ -42,7 +42,7 @@ static bool decode(char *raw, size_t bytes, char *ret_text)
     return is_valid && ret_text + strlen(ret_text) == end;
 }
 
-static enum dfs_status add_lines(const struct cli_options *cli, struct patterns *patterns, const char *path, char *at)
+static enum dfs_status add_lines(const struct cli *cli, struct patterns *patterns, const char *path, char *at)
 {
     if (strncmp(at, BYTE_ORDER_MARK, strlen(BYTE_ORDER_MARK)) == 0)
         at += strlen(BYTE_ORDER_MARK);
@@ -62,7 +62,7 @@ static enum dfs_status add_lines(const struct cli_options *cli, struct patterns 
     return DFS_OK;
 }
 
-enum dfs_status excludes_read(const struct cli_options *cli, struct patterns *patterns, const char *path)
+enum dfs_status excludes_read(const struct cli *cli, struct patterns *patterns, const char *path)
 {
     FILE *file = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
 

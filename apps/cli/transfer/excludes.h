@@ -5,9 +5,9 @@
 #include "apps/cli/cli.h"
 #include "apps/cli/sync/patterns.h"
 
-enum dfs_status excludes_add(const struct cli_options *cli, struct patterns *patterns, const char *text, bool includes);
+enum dfs_status excludes_add(const struct cli *cli, struct patterns *patterns, const char *text, bool includes);
 
 /* The file has one pattern in each line, in UTF-8 or UTF-16. "-" is standard input. */
-enum dfs_status excludes_read(const struct cli_options *cli, struct patterns *patterns, const char *path);
+enum dfs_status excludes_read(const struct cli *cli, struct patterns *patterns, const char *path);
 
 #endif

@@ -49,7 +49,7 @@ static int by_target(const void *a, const void *b, void *is_local)
     return order != 0 ? order : (files[0] > files[1]) - (files[0] < files[1]);
 }
 
-enum dfs_status transfer_check_names(const struct cli_options *cli, const struct transfer *transfer, bool is_local)
+enum dfs_status transfer_check_names(const struct cli *cli, const struct transfer *transfer, bool is_local)
 {
     const void **files = dfs_alloc_zero_array(transfer->count, sizeof *files);
     enum dfs_status rc = DFS_OK;

@@ -51,7 +51,7 @@ void transfer_close(struct transfer *transfer);
 
 /* Returns -1 when no two files have the same target (a path of the cluster, or with `is_local` a local one). Otherwise
  * prints both and returns the exit code. */
-enum dfs_status transfer_check_names(const struct cli_options *cli, const struct transfer *transfer, bool is_local);
+enum dfs_status transfer_check_names(const struct cli *cli, const struct transfer *transfer, bool is_local);
 
 struct transfer_job {
     struct cli_job job;

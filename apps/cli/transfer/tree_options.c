@@ -18,7 +18,7 @@ struct exclusion {
     const char *top;
 };
 
-enum dfs_status tree_options_take(const struct cli_options *cli, struct tree_options *options, int option)
+enum dfs_status tree_options_take(const struct cli *cli, struct tree_options *options, int option)
 {
     options->given |= 1u << option;
     if (option == TREE_EXCLUDE || option == TREE_INCLUDE)
@@ -37,7 +37,7 @@ static bool is_excluded(const void *ctx, const char *path)
     return patterns_exclude(exclusion->patterns, whole);
 }
 
-enum dfs_status tree_options_check(const struct cli_options *cli, const struct tree_options *options, bool is_recursive)
+enum dfs_status tree_options_check(const struct cli *cli, const struct tree_options *options, bool is_recursive)
 {
     static const struct dfs_option list[] = {TREE_OPTIONS, {.name = "repair"}};
     const unsigned of_trees = options->given & ~(1u << TREE_FORCE);

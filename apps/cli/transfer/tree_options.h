@@ -43,9 +43,8 @@ struct tree_options {
 };
 
 /* Both return -1, or the exit code. `option` is one of the above. */
-enum dfs_status tree_options_take(const struct cli_options *cli, struct tree_options *options, int option);
-enum dfs_status tree_options_check(const struct cli_options *cli, const struct tree_options *options,
-                                   bool is_recursive);
+enum dfs_status tree_options_take(const struct cli *cli, struct tree_options *options, int option);
+enum dfs_status tree_options_check(const struct cli *cli, const struct tree_options *options, bool is_recursive);
 
 /* Completes the policy, of which the caller has set the trees, and runs it. `report` is used only for a real copy.
  * Patterns see `top` before each path: it is "", or a name and a slash. */

@@ -47,8 +47,8 @@ static uint64_t find(const struct backup_name *name, uint64_t version)
 }
 
 /* This is the editor's save in reverse. */
-static enum dfs_status put_back(struct cli_session *session, const struct cli_options *cli,
-                                const struct backup_name *backup, const char *path, uint64_t version)
+static enum dfs_status put_back(struct cli_session *session, const struct cli *cli, const struct backup_name *backup,
+                                const char *path, uint64_t version)
 {
     const struct dfs_m_restore restore = {.path = dfs_text_of(backup->path), .version = version};
     const struct dfs_m_move move = {.path = restore.path, .to_path = dfs_text_of(path)};
@@ -70,7 +70,7 @@ static enum dfs_status put_back(struct cli_session *session, const struct cli_op
     return rc;
 }
 
-enum dfs_status backup_name_restore(struct cli_session *session, const struct cli_options *cli, const char *path,
+enum dfs_status backup_name_restore(struct cli_session *session, const struct cli *cli, const char *path,
                                     uint64_t version, bool *ret_is_found)
 {
     struct backup_name own;

@@ -22,7 +22,7 @@ void backup_name_read(struct cli_session *session, const char *path, struct back
 
 /* If only the backup name has this version (0: any) of `path` in the trash, makes it the current one and returns the
  * exit code. Otherwise returns -1. */
-enum dfs_status backup_name_restore(struct cli_session *session, const struct cli_options *cli, const char *path,
+enum dfs_status backup_name_restore(struct cli_session *session, const struct cli *cli, const char *path,
                                     uint64_t version, bool *ret_is_found);
 
 #endif

@@ -22,7 +22,7 @@ static const struct dfs_option restore_list[] = {
 };
 
 struct restore {
-    struct cli_options cli;
+    struct cli cli;
     struct cli_session session;
     char path[DFS_PATH_BYTES_MAX + 1];
     uint64_t version;
@@ -289,7 +289,7 @@ static enum dfs_status restore_file(struct restore *restore)
 /* Returns an exit code, or -1 to continue. */
 static enum dfs_status take_options(struct restore *restore, int argc, char **argv)
 {
-    struct cli_options *cli = &restore->cli;
+    struct cli *cli = &restore->cli;
     const char *path;
     int at;
     enum dfs_status rc;
@@ -315,10 +315,10 @@ static enum dfs_status take_options(struct restore *restore, int argc, char **ar
     if (restore->only_last && (!restore->recursive || restore->since_ms != 0))
         return cli_bad_usage(cli, "--last requires -r, and cannot be used with --since");
     if (restore->recursive)
-        return cli_take_folder(cli, cli->options.arguments[0], restore->path);
+        return cli_take_folder(cli, cli->operands[0], restore->path);
     if (restore->since_ms != 0 || restore->dry_run)
         return cli_bad_usage(cli, "--%s requires -r", restore->dry_run ? "dry-run" : "since");
-    rc = cli_take_path(cli, cli->options.arguments[0], &path);
+    rc = cli_take_path(cli, cli->operands[0], &path);
     if (rc == DFS_OK)
         (void)snprintf(restore->path, sizeof restore->path, "%s", path);
     return rc;

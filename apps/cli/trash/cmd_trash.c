@@ -6,7 +6,7 @@
 #include <string.h>
 
 /* Reads in a session of its own, so that Ctrl-C ends a question that follows. */
-static enum dfs_status read_path(const struct cli_options *cli, const char *path, struct trash *ret_trash)
+static enum dfs_status read_path(const struct cli *cli, const char *path, struct trash *ret_trash)
 {
     const struct trash_query query = {.prefix = path, .path = path, .matches = trash_is_in};
     struct cli_session session;
@@ -31,9 +31,9 @@ static uint64_t bytes_of(const struct trash *trash)
 
 /* dfs trash ls ----------------------------------------------------------------------------------------------------- */
 
-static const char *nothing(const struct cli_options *cli)
+static const char *nothing(const struct cli *cli)
 {
-    return cli->options.arguments_count > 1 ? "the trash has nothing at this path" : "the trash is empty";
+    return cli->operands_count > 1 ? "the trash has nothing at this path" : "the trash is empty";
 }
 
 /* Other directories are evident from the paths below them. */
@@ -50,7 +50,7 @@ static void print_folders(const struct trash *trash)
     }
 }
 
-static void print_trash(const struct cli_options *cli, struct trash *trash, const char *fate)
+static void print_trash(const struct cli *cli, struct trash *trash, const char *fate)
 {
     const size_t rows = trash->count + trash_survey(trash);
     json_t *list = cli->json ? json_array() : NULL;
@@ -101,7 +101,7 @@ static bool is_agreed(const struct trash *trash)
     return cli_ask(question);
 }
 
-static enum dfs_status purge(const struct cli_options *cli, const struct trash *trash, size_t *ret_done)
+static enum dfs_status purge(const struct cli *cli, const struct trash *trash, size_t *ret_done)
 {
     struct cli_session session;
     enum dfs_status rc = cli_session_open(&session, cli, true, "PURGE");
@@ -115,7 +115,7 @@ static enum dfs_status purge(const struct cli_options *cli, const struct trash *
     return rc;
 }
 
-static enum dfs_status empty(const struct cli_options *cli, const struct trash *trash, bool yes)
+static enum dfs_status empty(const struct cli *cli, const struct trash *trash, bool yes)
 {
     size_t done = 0;
     enum dfs_status rc = DFS_OK;
@@ -144,7 +144,7 @@ static const struct dfs_option trash_list[] = {
 enum dfs_status cli_trash(int argc, char **argv)
 {
     char path[DFS_PATH_BYTES_MAX + 1] = "";
-    struct cli_options cli;
+    struct cli cli;
     struct trash trash;
     bool is_empty;
     bool yes = false;
@@ -163,8 +163,8 @@ enum dfs_status cli_trash(int argc, char **argv)
     is_empty = cli_is(&cli, "empty") && !dry_run;
     if (is_empty)
         rc = cli_can_ask(&cli, yes, "emptying the trash deletes files permanently");
-    if (rc == DFS_OK && cli.options.arguments_count == 2)
-        rc = cli_take_folder(&cli, cli.options.arguments[1], path);
+    if (rc == DFS_OK && cli.operands_count == 2)
+        rc = cli_take_folder(&cli, cli.operands[1], path);
     if (rc != DFS_OK)
         return rc;
     rc = read_path(&cli, path, &trash);

@@ -124,7 +124,7 @@ void trash_keep(struct removed *all, size_t *count, const bool *keep)
 
 struct change {
     enum dfs_client_command code;
-    const struct cli_options *cli;
+    const struct cli *cli;
     const struct trash *trash;
     struct transfer files; /* in the order of the versions */
     uint64_t *versions;    /* the numbers in the answers, in the same order */
@@ -176,7 +176,7 @@ static void changed(const struct transfer_job *job, uint64_t ms, void *ctx)
                                       cli_json_number(change->versions[job->file - change->files.files])));
 }
 
-enum dfs_status trash_change(struct cli_session *session, const struct cli_options *cli, enum dfs_client_command code,
+enum dfs_status trash_change(struct cli_session *session, const struct cli *cli, enum dfs_client_command code,
                              const struct trash *trash, size_t *ret_done)
 {
     const bool purges = code == DFS_CLIENT_PURGE;
@@ -187,7 +187,7 @@ enum dfs_status trash_change(struct cli_session *session, const struct cli_optio
     for (size_t i = 0; i < trash->count; i++)
         transfer_add(&change.files, "", trash->versions[i].path, 0);
     rc = transfer_run(session, &change.files, start_change, changed, &change, true);
-    transfer_say_missing(&change.files, cli->command, purges ? "deleted" : "restored", NULL, 0);
+    transfer_say_missing(&change.files, cli->command->name, purges ? "deleted" : "restored", NULL, 0);
     *ret_done = change.files.done;
     transfer_close(&change.files);
     dfs_free(change.versions);

@@ -49,7 +49,7 @@ void trash_keep(struct removed *all, size_t *count, const bool *keep);
 
 /* Sends DFS_CLIENT_RESTORE or DFS_CLIENT_PURGE for each version, and prints failures and warnings, with --json also
  * the successes. Returns the worst exit code. */
-enum dfs_status trash_change(struct cli_session *session, const struct cli_options *cli, enum dfs_client_command code,
+enum dfs_status trash_change(struct cli_session *session, const struct cli *cli, enum dfs_client_command code,
                              const struct trash *trash, size_t *ret_done);
 
 #endif

@@ -208,7 +208,7 @@ static size_t plan_links(struct removed *all, size_t count)
     return files;
 }
 
-static size_t restore_files(struct run *run, const struct cli_options *cli, struct removed *all, size_t count)
+static size_t restore_files(struct run *run, const struct cli *cli, struct removed *all, size_t count)
 {
     size_t done = 0;
 
@@ -218,7 +218,7 @@ static size_t restore_files(struct run *run, const struct cli_options *cli, stru
     return done;
 }
 
-static size_t restore_links(struct run *run, const struct cli_options *cli, struct removed *all, size_t count)
+static size_t restore_links(struct run *run, const struct cli *cli, struct removed *all, size_t count)
 {
     size_t refused = 0;
 
@@ -241,8 +241,8 @@ static size_t restore_links(struct run *run, const struct cli_options *cli, stru
     return count - refused + separate;
 }
 
-enum dfs_status trash_restore_tree(struct cli_session *session, const struct cli_options *cli,
-                                   const struct trash *trash, size_t *ret_done)
+enum dfs_status trash_restore_tree(struct cli_session *session, const struct cli *cli, const struct trash *trash,
+                                   size_t *ret_done)
 {
     struct removed *plan = dfs_alloc_zero_array(trash->count + 1, sizeof *plan); /* borrows the texts */
     struct run run = {.session = session};

@@ -13,8 +13,8 @@ bool trash_is_superseded(const struct trash *trash, const struct removed *folder
 /* Both print failures, and return the worst exit code. */
 
 /* Restores a surveyed trash that has one version of each path. *ret_done counts the files. */
-enum dfs_status trash_restore_tree(struct cli_session *session, const struct cli_options *cli,
-                                   const struct trash *trash, size_t *ret_done);
+enum dfs_status trash_restore_tree(struct cli_session *session, const struct cli *cli, const struct trash *trash,
+                                   size_t *ret_done);
 enum dfs_status trash_purge_folders(struct cli_session *session, const struct trash *trash);
 
 #endif
