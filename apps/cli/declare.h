@@ -58,6 +58,11 @@ cli_reader cli_option_flag, cli_option_text, cli_option_word, cli_option_version
     {.form = {"parallel", 0, "N", "number of blocks to transfer concurrently; default: the profile's setting"}, \
      .read = cli_option_parallel}
 
+static inline const char *cli_given_or(const char *given, const char *otherwise)
+{
+    return given != nullptr ? given : otherwise;
+}
+
 /* Commands --------------------------------------------------------------------------------------------------------- */
 
 #define CLI_REQUIRED_MAX 3

@@ -1,5 +1,6 @@
 /* dfs join: adds this host to a cluster, with its disks and all roles that its token admits. */
 #include "apps/cli/host/gateway.h"
+#include "apps/cli/host/options.h"
 #include "apps/cli/host/progress.h"
 #include "apps/cli/host/step.h"
 #include "apps/cli/setup/control_join.h"
@@ -14,7 +15,6 @@
 #include "apps/common/setup/service.h"
 #include "core/base/mem.h"
 #include "net_real/ca_fetch.h"
-#include "apps/cli/host/commands.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -23,54 +23,28 @@
 
 #define RETRY_US 500000
 
-enum {
-    OPTION_TOKEN,
-    OPTION_TOKEN_FILE,
-    OPTION_DISK,
-    OPTION_FAST_DISK,
-    OPTION_START,
-    OPTION_NO_CONTROL,
-    OPTION_NAME,
-    OPTION_ZONE,
-    OPTION_HOST,
-    OPTION_ADDRESS,
-    OPTION_TLS_CERTIFICATE,
-    OPTION_TLS_KEY,
-    OPTION_ALLOW_HTTP,
-    OPTION_DOMAIN,
-    OPTION_S3_LISTEN,
-    OPTION_CONFIG_DIR,
-    OPTION_DATA_DIR,
-    OPTION_COUNT
-};
-
-static const struct dfs_option option_list[] = {
-    [OPTION_TOKEN] = {"token", 0, "TOKEN", "the token, from dfs cluster init or dfs host token on HOST"},
-    [OPTION_TOKEN_FILE] = {"token-file", 0, "FILE", "read the token from FILE; default: standard input"},
-    [OPTION_DISK] = {"disk", 0, "DIR", "an empty directory on a disk, or a disk of this cluster; can be repeated"},
-    [OPTION_FAST_DISK] = {"fast-disk", 0, "DIR",
-                          "the same for a disk, usually an SSD, that is kept for the storage label fast"},
-    [OPTION_START] = {"start", 0, NULL, "enable and start the servers with systemd, and wait until they work"},
-    [OPTION_NO_CONTROL] = {"no-control", 0, NULL, "do not become a control host, even if the token admits one"},
-    [OPTION_NAME] = {"name", 0, "NAME", "this host's name in the cluster; default: its host name"},
-    [OPTION_ZONE] = {"zone", 0, "ZONE", "failure domain, such as a rack"},
-    [OPTION_HOST] = {"host", 0, "NAME", "the physical machine, if other hosts share it; default: this host"},
-    [OPTION_ADDRESS] = {"address", 0, "HOST[:PORT]",
-                        "where others reach this host; default: the address of its route to the cluster.\n"
-                        "A control host uses the ports from PORT-3 to PORT+1 (default PORT: " DFS_PORT_AUTH ")"},
-    [OPTION_TLS_CERTIFICATE] = {"tls-certificate", 0, "FILE", "gateway: the certificate for HTTPS, with its chain"},
-    [OPTION_TLS_KEY] = {"tls-key", 0, "FILE", "gateway: its private key"},
-    [OPTION_ALLOW_HTTP] = {"allow-http", 0, NULL, "gateway: serve unencrypted HTTP, as behind a proxy"},
-    [OPTION_DOMAIN] = {"domain", 0, "NAME", "gateway: BUCKET.NAME selects a bucket"},
-    [OPTION_S3_LISTEN] = {"s3-listen", 0, "HOST:PORT", "gateway: its address; default: 0.0.0.0:7480"},
-    [OPTION_CONFIG_DIR] = {"config-dir", 0, "DIR", "directory for the configuration; default: " SERVICE_CONFIG_DIR},
-    [OPTION_DATA_DIR] = {"data-dir", 0, "DIR", "directory for a control host's data; default: " SERVICE_DATA_DIR},
-    CLI_OPTIONS,
+/* The options; nullptr: not given. */
+struct given {
+    const char *token;
+    const char *token_file;
+    bool start;
+    bool no_control;
+    const char *name;
+    const char *zone;
+    const char *host;
+    const char *address;
+    const char *tls_certificate;
+    const char *tls_key;
+    bool allow_http;
+    const char *domain;
+    const char *s3_listen;
+    const char *config_dir;
+    const char *data_dir;
 };
 
 struct join {
-    struct cli cli;
-    const char *given[OPTION_COUNT];
+    struct cli *cli;
+    struct given given;
     const char *config_dir;
     const char *cluster; /* HOST[:PORT], as typed */
     char name[DFS_SERVER_NAME_BYTES_MAX + 1];
@@ -91,11 +65,6 @@ struct join {
     struct dfs_why why;
 };
 
-static const char *option_or(const struct join *join, int option, const char *otherwise)
-{
-    return join->given[option] != NULL ? join->given[option] : otherwise;
-}
-
 static const char *fingerprint_of(const struct join *join)
 {
     return strrchr(join->typed_token, '.') + 1;
@@ -103,28 +72,26 @@ static const char *fingerprint_of(const struct join *join)
 
 /* The command line ------------------------------------------------------------------------------------------------- */
 
-/* These return -1, or the exit code. */
-
 static enum dfs_status take_token(struct join *join)
 {
-    const char *file = join->given[OPTION_TOKEN_FILE];
+    const char *file = join->given.token_file;
 
-    if (join->given[OPTION_TOKEN] != NULL && file != NULL)
-        return cli_bad_usage(&join->cli, "--token and --token-file cannot be combined");
-    if (join->given[OPTION_TOKEN] != NULL)
-        (void)snprintf(join->typed_token, sizeof join->typed_token, "%s", join->given[OPTION_TOKEN]);
+    if (join->given.token != NULL && file != NULL)
+        return cli_bad_usage(join->cli, "--token and --token-file cannot be combined");
+    if (join->given.token != NULL)
+        (void)snprintf(join->typed_token, sizeof join->typed_token, "%s", join->given.token);
     else if (dfs_password_read(file, "token: ", false, join->typed_token, &join->why) != DFS_OK)
         return file != NULL
-                   ? cli_bad_usage(&join->cli, "--token-file: %s", join->why.text)
-                   : cli_bad_usage(&join->cli, "missing option --token; on a control host, run: dfs host token");
+                   ? cli_bad_usage(join->cli, "--token-file: %s", join->why.text)
+                   : cli_bad_usage(join->cli, "missing option --token; on a control host, run: dfs host token");
     if (join_token_parse(join->typed_token, &join->token, NULL) != DFS_OK)
-        return cli_bad_usage(&join->cli,
+        return cli_bad_usage(join->cli,
                              "the token is incomplete or malformed; copy the whole line from dfs host token");
     if (strncmp(join->token.name, HOST_TOKEN_PREFIX, strlen(HOST_TOKEN_PREFIX)) == 0)
         return DFS_OK;
     const bool is_control = strncmp(join->token.name, CONTROL_TOKEN_PREFIX, strlen(CONTROL_TOKEN_PREFIX)) == 0;
 
-    return cli_bad_usage(&join->cli, "this token is for dfs %s join; get one for a whole host with: dfs host token",
+    return cli_bad_usage(join->cli, "this token is for dfs %s join; get one for a whole host with: dfs host token",
                          is_control ? "control" : "node");
 }
 
@@ -136,11 +103,11 @@ static enum dfs_status take_name(struct join *join)
     char host_name[2 * sizeof join->name] = "";
 
     (void)gethostname(host_name, sizeof host_name - 1);
-    const char *name = option_or(join, OPTION_NAME, keeps_name ? control_text(own, "name") : host_name);
+    const char *name = cli_given_or(join->given.name, keeps_name ? control_text(own, "name") : host_name);
     const enum dfs_status rc =
         control_name_is_valid(name)
             ? DFS_OK
-            : cli_bad_usage(&join->cli,
+            : cli_bad_usage(join->cli,
                             "invalid host name \"%s\"; use --name, with up to %d letters, digits, dots, "
                             "hyphens and underscores",
                             dfs_quote_text(name).text, DFS_SERVER_NAME_BYTES_MAX);
@@ -151,27 +118,15 @@ static enum dfs_status take_name(struct join *join)
     return rc;
 }
 
-static enum dfs_status take_options(struct join *join, int argc, char **argv)
+static enum dfs_status take_options(struct join *join)
 {
-    struct cli *cli = &join->cli;
-    enum dfs_status rc = DFS_OK;
-    int at;
+    const struct cli *cli = join->cli;
+    enum dfs_status rc;
 
-    cli_options_init(cli, "join", option_list, sizeof option_list / sizeof option_list[0]);
-    while (rc == DFS_OK && (at = cli_options_next(cli, argc, argv)) != DFS_OPTIONS_END) {
-        if (at == DFS_OPTIONS_BAD)
-            return DFS_BAD_USAGE;
-        join->given[at] = option_list[at].value != NULL ? cli->options.value : "";
-        if (at == OPTION_DISK || at == OPTION_FAST_DISK)
-            rc = host_disks_add(&join->disks, cli, cli->options.value, at == OPTION_FAST_DISK);
-    }
-    if (rc != DFS_OK ||
-        (rc = cli_check_arguments(cli, 1, 1, "argument HOST (on which the token was created)")) != DFS_OK)
-        return rc;
     join->cluster = cli->operands[0];
-    join->config_dir = option_or(join, OPTION_CONFIG_DIR, SERVICE_CONFIG_DIR);
-    if (join->given[OPTION_ADDRESS] != NULL) {
-        if (cluster_address(join->given[OPTION_ADDRESS], 0, join->address, &join->why) != DFS_OK)
+    join->config_dir = cli_given_or(join->given.config_dir, SERVICE_CONFIG_DIR);
+    if (join->given.address != NULL) {
+        if (cluster_address(join->given.address, 0, join->address, &join->why) != DFS_OK)
             return cli_bad_usage(cli, "--address: %s", join->why.text);
         *strrchr(join->address, ':') = '\0';
     }
@@ -179,17 +134,17 @@ static enum dfs_status take_options(struct join *join, int argc, char **argv)
         return rc;
     join->control = (struct control_join_options){.host = join->cluster,
                                                   .token = join->typed_token,
-                                                  .address = join->given[OPTION_ADDRESS],
+                                                  .address = join->given.address,
                                                   .config_dir = join->config_dir,
-                                                  .data_dir = option_or(join, OPTION_DATA_DIR, SERVICE_DATA_DIR)};
+                                                  .data_dir = cli_given_or(join->given.data_dir, SERVICE_DATA_DIR)};
     join->gateway = (struct host_gateway){.config_dir = join->config_dir,
                                           .cluster = join->cluster,
                                           .fingerprint = fingerprint_of(join),
-                                          .listen = join->given[OPTION_S3_LISTEN],
-                                          .domain = join->given[OPTION_DOMAIN],
-                                          .tls_certificate = join->given[OPTION_TLS_CERTIFICATE],
-                                          .tls_key = join->given[OPTION_TLS_KEY],
-                                          .allows_http = join->given[OPTION_ALLOW_HTTP] != NULL};
+                                          .listen = join->given.s3_listen,
+                                          .domain = join->given.domain,
+                                          .tls_certificate = join->given.tls_certificate,
+                                          .tls_key = join->given.tls_key,
+                                          .allows_http = join->given.allow_http};
     return take_name(join);
 }
 
@@ -249,7 +204,7 @@ static bool has_lost_store(const struct host_disk *disk)
 /* The server of a failed disk may still be running. */
 static bool stops_server_of(const struct join *join, const struct host_disk *disk)
 {
-    return has_lost_store(disk) && join->given[OPTION_START] != NULL && host_units_apply(join->config_dir);
+    return has_lost_store(disk) && join->given.start && host_units_apply(join->config_dir);
 }
 
 static json_t *disk_json(const struct join *join, const struct host_disk *disk)
@@ -276,10 +231,10 @@ static json_t *about_host(const struct join *join, const char *verb)
 
 static bool has_gateway_options(const struct join *join)
 {
-    for (int option = OPTION_TLS_CERTIFICATE; option <= OPTION_S3_LISTEN; option++)
-        if (join->given[option] != NULL)
-            return true;
-    return false;
+    const struct given *given = &join->given;
+    const bool has_tls = given->tls_certificate != nullptr || given->tls_key != nullptr;
+
+    return has_tls || given->allow_http || given->domain != nullptr || given->s3_listen != nullptr;
 }
 
 /* A repeated command that has nothing left to set up needs no valid token. */
@@ -289,7 +244,7 @@ static bool is_complete(const struct join *join, json_t *new_disks)
     const bool was_joining = control_has(join->config_dir, CONTROL_JOIN_FILE) && join->standing != CONTROL_MEMBER;
 
     return json_array_size(new_disks) == 0 && (has_gateway || !has_gateway_options(join)) &&
-           (!was_joining || join->given[OPTION_NO_CONTROL] != NULL) && join->standing != CONTROL_FORMER &&
+           (!was_joining || join->given.no_control) && join->standing != CONTROL_FORMER &&
            (join->standing == CONTROL_MEMBER || join->disks.count > 0 || has_gateway);
 }
 
@@ -342,7 +297,7 @@ static enum dfs_status get_offer(struct join *join)
     (void)json_object_update_new(request,
                                  json_pack("{s:O, s:o, s:b, s:b, s:b}", "disks", disks, "kept", kept, "fresh",
                                            join->disks.is_fresh, "member", join->standing == CONTROL_MEMBER, "control",
-                                           join->standing != CONTROL_MEMBER && join->given[OPTION_NO_CONTROL] == NULL));
+                                           join->standing != CONTROL_MEMBER && !join->given.no_control));
     enum dfs_status status = ask(join, request, &offer, &join->why);
 
     if (status == DFS_OK)
@@ -395,7 +350,7 @@ static enum dfs_status check_name(struct join *join)
     if (own != NULL)
         applies = strcmp(control_text(own, "name"), join->name) == 0;
     json_decref(own);
-    if (applies || join->given[OPTION_NAME] == NULL)
+    if (applies || join->given.name == NULL)
         return DFS_OK;
     dfs_why_set(&join->why, "this host has joined under another name, and cannot be renamed; omit --name");
     return DFS_BAD_USAGE;
@@ -407,8 +362,8 @@ static enum dfs_status check(struct join *join)
 
     if (status == DFS_OK)
         status = join_token_check_cluster(&join->token, join->config_dir, &join->why);
-    join->disks.zone = join->given[OPTION_ZONE];
-    join->disks.machine = join->given[OPTION_HOST];
+    join->disks.zone = join->given.zone;
+    join->disks.machine = join->given.host;
     if (status == DFS_OK)
         status = host_disks_examine(&join->disks, join->config_dir, &join->why);
     if (status == DFS_OK)
@@ -426,14 +381,13 @@ static enum dfs_status redeem_control_token(void *ctx)
 {
     const struct join *join = ctx;
 
-    return control_join(&join->cli, &join->control);
+    return control_join(join->cli, &join->control);
 }
 
 static enum dfs_status add_control(struct join *join)
 {
     static const char *const stop[] = {"stop", "dfs-auth", "dfs-meta", "dfs-control", NULL};
-    const bool stops =
-        join->standing == CONTROL_FORMER && join->given[OPTION_START] != NULL && host_units_apply(join->config_dir);
+    const bool stops = join->standing == CONTROL_FORMER && join->given.start && host_units_apply(join->config_dir);
     json_t *reply = NULL;
     struct control_etcd etcd;
     struct dfs_why why;
@@ -482,8 +436,8 @@ static enum dfs_status add_disks(struct join *join)
 {
     const struct node_join_options options = {.config_dir = join->config_dir,
                                               .cluster = join->cluster,
-                                              .zone = join->given[OPTION_ZONE],
-                                              .host = join->given[OPTION_HOST],
+                                              .zone = join->given.zone,
+                                              .host = join->given.host,
                                               .address = join->address[0] != '\0' ? join->address : NULL,
                                               .certifier = {.ca = join->ca.certificate, .issue = issue, .ctx = join}};
     enum dfs_status rc = DFS_OK;
@@ -492,7 +446,7 @@ static enum dfs_status add_disks(struct join *join)
         if (stops_server_of(join, join->disk))
             rc = host_units_stop_disk(join->disk);
         if (rc == DFS_OK)
-            rc = host_disk_configure(&join->cli, join->disk, join->name, options);
+            rc = host_disk_configure(join->cli, join->disk, join->name, options);
     }
     return rc;
 }
@@ -513,7 +467,7 @@ static void print_result(const struct join *join, const struct host_roles *roles
 {
     const int missing = CONTROL_HOSTS_MIN - progress->control_hosts;
 
-    if (join->cli.json) {
+    if (join->cli->json) {
         cli_print_json(json_pack("{s:s, s:b, s:b, s:o, s:b, s:O}", "name", join->name, "control", roles->is_control,
                                  "gateway", roles->is_gateway, "disks", host_disks_json(&join->disks), "working",
                                  progress->is_working, "start", progress->to_start));
@@ -550,27 +504,62 @@ static enum dfs_status run(struct join *join)
                                                    (has_gateway_options(join) || join->disks.count == 0),
                                      .disks = &join->disks};
 
-    if (!join->cli.json)
+    if (!join->cli->json)
         host_disks_print(&join->disks);
-    rc = host_progress_await(&roles, join->given[OPTION_START] != NULL, &join->agent, &progress);
+    rc = host_progress_await(&roles, join->given.start, &join->agent, &progress);
     if (rc == DFS_OK)
         print_result(join, &roles, &progress);
     json_decref(progress.to_start);
     return rc;
 }
 
-enum dfs_status cli_join(int argc, char **argv)
+/* The command line ------------------------------------------------------------------------------------------------- */
+
+static const struct cli_option option_list[] = {
+    CLI_TEXT(join, given.token, "token", 0, "TOKEN", "the token, from dfs cluster init or dfs host token on HOST"),
+    CLI_TEXT(join, given.token_file, "token-file", 0, "FILE", "read the token from FILE; default: standard input"),
+    CLI_READ(join, disks, struct host_disks, host_option_disk, "disk", 0, "DIR",
+             "an empty directory on a disk, or a disk of this cluster; can be repeated"),
+    CLI_READ(join, disks, struct host_disks, host_option_fast_disk, "fast-disk", 0, "DIR",
+             "the same for a disk, usually an SSD, that is kept for the storage label fast"),
+    CLI_FLAG(join, given.start, "start", 0, "enable and start the servers with systemd, and wait until they work"),
+    CLI_FLAG(join, given.no_control, "no-control", 0, "do not become a control host, even if the token admits one"),
+    CLI_TEXT(join, given.name, "name", 0, "NAME", "this host's name in the cluster; default: its host name"),
+    CLI_TEXT(join, given.zone, "zone", 0, "ZONE", "failure domain, such as a rack"),
+    CLI_TEXT(join, given.host, "host", 0, "NAME", "the physical machine, if other hosts share it; default: this host"),
+    CLI_TEXT(join, given.address, "address", 0, "HOST[:PORT]",
+             "where others reach this host; default: the address of its route to the cluster.\n"
+             "A control host uses the ports from PORT-3 to PORT+1 (default PORT: " DFS_PORT_AUTH ")"),
+    CLI_TEXT(join, given.tls_certificate, "tls-certificate", 0, "FILE",
+             "gateway: the certificate for HTTPS, with its chain"),
+    CLI_TEXT(join, given.tls_key, "tls-key", 0, "FILE", "gateway: its private key"),
+    CLI_FLAG(join, given.allow_http, "allow-http", 0, "gateway: serve unencrypted HTTP, as behind a proxy"),
+    CLI_TEXT(join, given.domain, "domain", 0, "NAME", "gateway: BUCKET.NAME selects a bucket"),
+    CLI_TEXT(join, given.s3_listen, "s3-listen", 0, "HOST:PORT", "gateway: its address; default: 0.0.0.0:7480"),
+    CLI_TEXT(join, given.config_dir, "config-dir", 0, "DIR",
+             "directory for the configuration; default: " SERVICE_CONFIG_DIR),
+    CLI_TEXT(join, given.data_dir, "data-dir", 0, "DIR",
+             "directory for a control host's data; default: " SERVICE_DATA_DIR),
+};
+
+static enum dfs_status run_join(struct cli *cli, struct join *join)
 {
-    struct join *join = dfs_alloc_zero(sizeof *join);
-    enum dfs_status rc = take_options(join, argc, argv);
+    join->cli = cli;
+    const enum dfs_status status = take_options(join);
 
     (void)signal(SIGPIPE, SIG_IGN);
-    if (rc == DFS_OK)
-        rc = run(join);
+    return status == DFS_OK ? run(join) : status;
+}
+
+static void close_join(void *given)
+{
+    struct join *join = given;
+
     host_disks_close(&join->disks);
     dfs_cert_close(&join->identity);
     dfs_free(join->ca.certificate);
     dfs_wipe(join, sizeof *join);
-    dfs_free(join);
-    return rc;
 }
+
+CLI_COMMAND_WITH(join, run_join, join, option_list, .close = close_join,
+                 .required = {"argument HOST (on which the token was created)"});

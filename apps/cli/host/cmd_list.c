@@ -1,7 +1,7 @@
 /* dfs host list: one line for each host, with its roles. */
 #include "apps/cli/admin/servers.h"
-#include "apps/cli/host/commands.h"
 #include "apps/cli/host/inventory.h"
+#include "apps/cli/host/options.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -95,35 +95,29 @@ static void print_rows(json_t *rows)
     }
 }
 
-enum dfs_status cli_host_list(int argc, char **argv)
+struct given {
+    const char *config_dir;
+};
+
+static const struct cli_option option_list[] = {HOST_CONFIG_DIR(given, config_dir)};
+
+static enum dfs_status list_hosts(struct cli *cli, const struct given *given)
 {
-    static const struct dfs_option list[] = {HOST_OPTION_CONFIG_DIR, CLI_OPTIONS};
-    const char *config_dir = NULL;
-    struct cli_session session;
-    struct cli cli;
-    json_t *hosts = NULL;
-    int at;
-    enum dfs_status rc;
+    json_auto_t *hosts = nullptr;
+    json_auto_t *rows = json_array();
+    enum dfs_status status = host_session_open(cli, given->config_dir, &cli->session);
 
-    cli_options_init(&cli, "host list", list, sizeof list / sizeof list[0]);
-    while ((at = cli_options_next(&cli, argc, argv)) >= 0)
-        config_dir = cli.options.value;
-    if (at == DFS_OPTIONS_BAD)
-        return DFS_BAD_USAGE;
-    if ((rc = cli_check_arguments(&cli, 0, 0, "nothing")) != DFS_OK ||
-        (rc = host_session_open(&cli, config_dir, &session)) != DFS_OK)
-        return rc;
-    rc = host_inventory_read(&session, config_dir, &hosts);
-    cli_session_close(&session);
-    json_t *rows = json_array();
-
+    if (status == DFS_OK)
+        status = host_inventory_read(&cli->session, given->config_dir, &hosts);
+    if (status != DFS_OK)
+        return status;
     for (size_t i = 0; i < json_array_size(hosts); i++)
         (void)json_array_append_new(rows, row_of(json_array_get(hosts, i)));
-    if (rc == DFS_OK && cli.json)
+    if (cli->json)
         cli_print_json(json_incref(rows));
-    else if (rc == DFS_OK)
+    else
         print_rows(rows);
-    json_decref(rows);
-    json_decref(hosts);
-    return rc;
+    return DFS_OK;
 }
+
+CLI_COMMAND_WITH(host_list, list_hosts, given, option_list);

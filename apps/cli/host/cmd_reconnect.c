@@ -1,6 +1,6 @@
 /* dfs host reconnect: tells all servers of this host where a control host is now. */
-#include "apps/cli/host/commands.h"
 #include "apps/cli/host/gateway.h"
+#include "apps/cli/host/options.h"
 #include "apps/cli/host/step.h"
 #include "apps/cli/host/units.h"
 #include "apps/cli/setup/join_token.h"
@@ -18,17 +18,14 @@
 
 #define WHAT "RECONNECT"
 
-enum { OPTION_ADDRESS, OPTION_CONFIG_DIR, OPTION_COUNT };
-
-static const struct dfs_option option_list[] = {
-    [OPTION_ADDRESS] = {"address", 0, "HOST",
-                        "where others reach this host's data servers, as behind NAT; default: found"},
-    [OPTION_CONFIG_DIR] = HOST_OPTION_CONFIG_DIR,
-    CLI_OPTIONS,
+/* The options; nullptr: not given. */
+struct given {
+    const char *address;
+    const char *config_dir;
 };
 
 struct reconnect {
-    const char *given[OPTION_COUNT];
+    struct given given;
     const char *directory;
     char auth[DFS_ADDRESS_LIST_BYTES];
     char metadata[DFS_ADDRESS_LIST_BYTES];
@@ -72,8 +69,8 @@ static enum dfs_status check(struct reconnect *reconnect, const char *typed)
     char text[DFS_ADDRESS_TEXT_BYTES];
     enum dfs_status status = cluster_address(typed, 0, reconnect->auth, &reconnect->why);
 
-    if (status == DFS_OK && reconnect->given[OPTION_ADDRESS] != NULL)
-        status = cluster_address(reconnect->given[OPTION_ADDRESS], 0, text, &reconnect->why);
+    if (status == DFS_OK && reconnect->given.address != NULL)
+        status = cluster_address(reconnect->given.address, 0, text, &reconnect->why);
     if (status == DFS_OK)
         status = cluster_address(typed, 1, reconnect->metadata, &reconnect->why);
     if (status == DFS_OK)
@@ -93,8 +90,7 @@ static void update_advertise(const struct reconnect *reconnect, json_t *config)
     struct dfs_addr addr;
     struct dfs_why why;
 
-    if (reconnect->given[OPTION_ADDRESS] != NULL &&
-        cluster_address(reconnect->given[OPTION_ADDRESS], 0, text, &why) == DFS_OK) {
+    if (reconnect->given.address != NULL && cluster_address(reconnect->given.address, 0, text, &why) == DFS_OK) {
         *strrchr(text, ':') = '\0';
         (void)json_object_set_new(
             config, "advertise",
@@ -183,29 +179,25 @@ static enum dfs_status run(struct reconnect *reconnect, const struct cli *cli)
     return rc;
 }
 
-enum dfs_status cli_host_reconnect(int argc, char **argv)
-{
-    struct reconnect reconnect = {.servers = NULL};
-    struct cli cli;
-    int at;
-    enum dfs_status rc;
+static const struct cli_option option_list[] = {
+    CLI_TEXT(reconnect, given.address, "address", 0, "HOST",
+             "where others reach this host's data servers, as behind NAT; default: found"),
+    HOST_CONFIG_DIR(reconnect, given.config_dir),
+};
 
-    cli_options_init(&cli, "host reconnect", option_list, sizeof option_list / sizeof option_list[0]);
-    while ((at = cli_options_next(&cli, argc, argv)) >= 0)
-        reconnect.given[at] = cli.options.value;
-    if (at == DFS_OPTIONS_BAD)
-        return DFS_BAD_USAGE;
-    if ((rc = cli_check_arguments(&cli, 1, 1, "argument HOST (the present name or address of a control host)")) !=
-        DFS_OK)
-        return rc;
+static enum dfs_status run_reconnect(struct cli *cli, struct reconnect *reconnect)
+{
     (void)signal(SIGPIPE, SIG_IGN);
-    reconnect.directory =
-        reconnect.given[OPTION_CONFIG_DIR] != NULL ? reconnect.given[OPTION_CONFIG_DIR] : SERVICE_CONFIG_DIR;
-    reconnect.servers = neighbors_data_servers(reconnect.directory);
-    if (host_gateway_is_configured(reconnect.directory))
-        reconnect.profile = host_gateway_profile(reconnect.directory);
-    rc = run(&reconnect, &cli);
-    json_decref(reconnect.servers);
-    json_decref(reconnect.profile);
-    return rc;
+    reconnect->directory = cli_given_or(reconnect->given.config_dir, SERVICE_CONFIG_DIR);
+    reconnect->servers = neighbors_data_servers(reconnect->directory);
+    if (host_gateway_is_configured(reconnect->directory))
+        reconnect->profile = host_gateway_profile(reconnect->directory);
+    const enum dfs_status status = run(reconnect, cli);
+
+    json_decref(reconnect->servers);
+    json_decref(reconnect->profile);
+    return status;
 }
+
+CLI_COMMAND_WITH(host_reconnect, run_reconnect, reconnect, option_list,
+                 .required = {"argument HOST (the present name or address of a control host)"});

@@ -6,8 +6,8 @@
  */
 #include "apps/cli/admin/drain.h"
 #include "apps/cli/admin/servers.h"
-#include "apps/cli/host/commands.h"
 #include "apps/cli/host/inventory.h"
+#include "apps/cli/host/options.h"
 #include "apps/cli/host/step.h"
 #include "apps/common/control/call.h"
 #include "apps/common/control/host_token.h"
@@ -27,19 +27,16 @@
 /* The leader lists a removed control host until it next hears from etcd. */
 #define STATUS_NS (15 * DFS_SECONDS)
 
-enum { OPTION_FORCE, OPTION_REVOKE, OPTION_CONFIG_DIR, OPTION_COUNT };
-
-static const struct dfs_option option_list[] = {
-    [OPTION_FORCE] = {"force", 0, NULL, "remove a dead host even if it has the last replicas of some blocks"},
-    [OPTION_REVOKE] = {"revoke", 0, NULL, "also revoke the stopped data servers, so that their disks cannot return"},
-    [OPTION_CONFIG_DIR] = HOST_OPTION_CONFIG_DIR,
-    CLI_OPTIONS,
+/* The options; nullptr: not given. */
+struct given {
+    bool force;
+    bool revoke;
+    const char *config_dir;
 };
 
 struct removal {
-    struct cli cli;
-    const char *given[OPTION_COUNT];
-    struct cli_session session;
+    struct cli *cli;
+    struct given given;
     json_t *host;
     json_t *servers;
     const char *control; /* its name as a control host; NULL: it is none */
@@ -56,10 +53,8 @@ struct removal {
 
 static const char *directory_of(const struct removal *removal)
 {
-    return removal->given[OPTION_CONFIG_DIR] != NULL ? removal->given[OPTION_CONFIG_DIR] : SERVICE_CONFIG_DIR;
+    return cli_given_or(removal->given.config_dir, SERVICE_CONFIG_DIR);
 }
-
-/* All functions return 0, or the exit code. */
 
 /* Running or dead -------------------------------------------------------------------------------------------------- */
 
@@ -67,9 +62,9 @@ static enum dfs_status pause_for(struct removal *removal, dfs_duration_ns pause_
 {
     const dfs_time_ns until = dfs_time_add(dfs_real_mono(), pause_ns);
 
-    while (dfs_real_mono() < until && removal->session.interrupts == 0)
-        cli_session_poll(&removal->session, (int)(POLL_NS / DFS_MILLISECONDS));
-    return removal->session.interrupts > 0 ? DFS_ABORTED : DFS_OK;
+    while (dfs_real_mono() < until && removal->cli->session.interrupts == 0)
+        cli_session_poll(&removal->cli->session, (int)(POLL_NS / DFS_MILLISECONDS));
+    return removal->cli->session.interrupts > 0 ? DFS_ABORTED : DFS_OK;
 }
 
 static bool is_own(const struct removal *removal, json_t *server)
@@ -85,7 +80,7 @@ static enum dfs_status read_heartbeats(struct removal *removal, dfs_time_ns sinc
 {
     const uint64_t waited_ms = (dfs_real_mono() - since) / DFS_MILLISECONDS;
     json_t *servers = NULL;
-    const enum dfs_status rc = cli_servers_read(&removal->session, WHAT, &servers);
+    const enum dfs_status rc = cli_servers_read(&removal->cli->session, WHAT, &servers);
 
     removal->is_running = false;
     *ret_is_known = true;
@@ -111,7 +106,7 @@ static enum dfs_status look(struct removal *removal)
 
     if (removal->stopping.count == 0)
         return DFS_OK;
-    enum dfs_status rc = cli_without_ask(&removal->session, WHAT, &removal->stopping, &removal->left);
+    enum dfs_status rc = cli_without_ask(&removal->cli->session, WHAT, &removal->stopping, &removal->left);
     const dfs_time_ns asked = dfs_real_mono();
 
     while (rc == DFS_OK && (rc = read_heartbeats(removal, began, &is_known)) == DFS_OK && !is_known)
@@ -120,7 +115,7 @@ static enum dfs_status look(struct removal *removal)
                  : cli_fail(WHAT, DFS_UNAVAILABLE, "this host's data servers neither work nor stop; see dfs status");
     if (rc != DFS_OK || removal->is_running)
         return rc;
-    return cli_without_ask(&removal->session, WHAT, &removal->stopping, &removal->left);
+    return cli_without_ask(&removal->cli->session, WHAT, &removal->stopping, &removal->left);
 }
 
 /* Checks ----------------------------------------------------------------------------------------------------------- */
@@ -168,7 +163,7 @@ static enum dfs_status check_loss(struct removal *removal)
     const struct cli_without *left = &removal->left;
     const uint64_t last = left->nowhere_else > left->unreadable ? left->nowhere_else : left->unreadable;
 
-    if (removal->given[OPTION_FORCE] != NULL && !removal->is_running)
+    if (removal->given.force && !removal->is_running)
         return DFS_OK;
     if (last > 0)
         dfs_why_set(&removal->why,
@@ -239,7 +234,7 @@ static enum dfs_status check_progress(struct removal *removal)
 {
     struct cli_stopping none = {.count = 0};
     struct cli_without now = {.paths = NULL};
-    enum dfs_status rc = cli_without_ask(&removal->session, WHAT, &none, &now);
+    enum dfs_status rc = cli_without_ask(&removal->cli->session, WHAT, &none, &now);
 
     if (rc != DFS_OK || now.nowhere_else == 0 || (rc = look(removal)) != DFS_OK || !removal->is_running)
         return rc;
@@ -256,7 +251,7 @@ static enum dfs_status set_drain(struct removal *removal, uint32_t index, bool i
 {
     const struct dfs_m_drain order = {.node = removal->stopping.nodes[index].node, .on = is_on};
 
-    return cli_session_do(&removal->session, WHAT, DFS_CLIENT_DRAIN, &order, NULL, NULL);
+    return cli_session_do(&removal->cli->session, WHAT, DFS_CLIENT_DRAIN, &order, NULL, NULL);
 }
 
 static enum dfs_status undrain(struct removal *removal)
@@ -301,7 +296,7 @@ static enum dfs_status drain(struct removal *removal)
     enum dfs_status rc = DFS_OK;
 
     /* A second Ctrl-C, or one during the removal of the control role, ends this process before back_out. */
-    if (!removal->cli.json)
+    if (!removal->cli->json)
         (void)fprintf(stderr, "draining the host; after an interruption, that continues until you repeat this "
                               "command, or run dfs node undrain\n");
     for (uint32_t i = 0; i < removal->stopping.count && rc == DFS_OK; i++) {
@@ -310,11 +305,11 @@ static enum dfs_status drain(struct removal *removal)
     }
     if (rc == DFS_OK)
         rc = look(removal);
-    if (rc == DFS_OK && cli_drain_blocks_left(&removal->left) > 0 && !removal->cli.json)
+    if (rc == DFS_OK && cli_drain_blocks_left(&removal->left) > 0 && !removal->cli->json)
         (void)fprintf(stderr, "moving the host's blocks: %s...\n", cli_drain_left(&removal->left, words));
     if (rc == DFS_OK)
         rc = await_drain(removal);
-    if (rc == DFS_OK && !removal->is_running && !removal->cli.json)
+    if (rc == DFS_OK && !removal->is_running && !removal->cli->json)
         (void)fprintf(stderr, "the host has stopped responding, and is treated as dead\n");
     return rc == DFS_OK ? check_loss(removal) : rc;
 }
@@ -346,7 +341,7 @@ static void back_out(struct removal *removal)
         (void)fprintf(stderr, "dfs: the host is no longer a control host; repeat this command for its other roles\n");
     if (!has_drained)
         return;
-    if (removal->session.dfs != NULL && removal->session.interrupts == 0 && undrain(removal) == DFS_OK)
+    if (removal->cli->session.dfs != NULL && removal->cli->session.interrupts == 0 && undrain(removal) == DFS_OK)
         (void)fprintf(stderr, "dfs: the drain was cancelled, and the host's data servers stay in the cluster\n");
     else
         explain_running_drain(removal);
@@ -361,9 +356,9 @@ static enum dfs_status forget_servers(struct removal *removal)
         const struct dfs_m_forget order = {.node = removal->stopping.nodes[i].node,
                                            .force = true,
                                            .stays_out = true,
-                                           .revoke = removal->is_running || removal->given[OPTION_REVOKE] != NULL};
+                                           .revoke = removal->is_running || removal->given.revoke};
 
-        rc = cli_session_do(&removal->session, WHAT, DFS_CLIENT_FORGET, &order, NULL, NULL);
+        rc = cli_session_do(&removal->cli->session, WHAT, DFS_CLIENT_FORGET, &order, NULL, NULL);
         removal->is_drained[i] &= rc != DFS_OK;
     }
     return rc;
@@ -377,7 +372,7 @@ static enum dfs_status forget_gateways(struct removal *removal)
     for (size_t i = 0; i < json_array_size(gateways) && rc == DFS_OK; i++) {
         const struct dfs_m_forget order = {.service = dfs_text_of(cli_text_of(json_array_get(gateways, i), "name"))};
 
-        rc = cli_session_do(&removal->session, WHAT, DFS_CLIENT_FORGET, &order, NULL, NULL);
+        rc = cli_session_do(&removal->cli->session, WHAT, DFS_CLIENT_FORGET, &order, NULL, NULL);
     }
     return rc;
 }
@@ -388,11 +383,11 @@ static enum dfs_status remove_control(struct removal *removal)
                                  NULL};
     json_t *result = NULL;
 
-    if (!removal->cli.json)
+    if (!removal->cli->json)
         (void)fprintf(stderr, "removing the control host, which takes up to a minute after a failure...\n");
-    cli_session_close(&removal->session);
+    cli_session_close(&removal->cli->session);
     const enum dfs_status removed = host_step_command(words, &result);
-    enum dfs_status rc = host_session_open(&removal->cli, removal->given[OPTION_CONFIG_DIR], &removal->session);
+    enum dfs_status rc = host_session_open(removal->cli, removal->given.config_dir, &removal->cli->session);
 
     removal->has_left_control = removed == DFS_OK;
     removal->secrets = json_incref(json_object_get(result, "secrets"));
@@ -423,16 +418,15 @@ static void await_status(struct removal *removal)
 {
     const dfs_time_ns began = dfs_real_mono();
 
-    removal->session.quiet = true;
-    while (cli_session_do(&removal->session, WHAT, DFS_CLIENT_HEALTH, NULL, take_status, removal) == DFS_OK &&
+    removal->cli->session.quiet = true;
+    while (cli_session_do(&removal->cli->session, WHAT, DFS_CLIENT_HEALTH, NULL, take_status, removal) == DFS_OK &&
            removal->is_listed && dfs_real_mono() - began < STATUS_NS && pause_for(removal, POLL_NS) == DFS_OK)
         continue;
 }
 
 static void print_result(const struct removal *removal)
 {
-    const bool keeps_disks =
-        removal->stopping.count > 0 && !removal->is_running && removal->given[OPTION_REVOKE] == NULL;
+    const bool keeps_disks = removal->stopping.count > 0 && !removal->is_running && !removal->given.revoke;
     const char *name = cli_text_of(removal->host, "name");
     char shown[CLI_SHOWN_BYTES];
 
@@ -444,7 +438,7 @@ static void print_result(const struct removal *removal)
                       "dfs: warning: the host's disks hold %llu orphaned block%s, such as those of files newer "
                       "than a restored backup; keep the disks if you might restore a newer one\n",
                       (unsigned long long)removal->left.orphans, cli_plural(removal->left.orphans));
-    if (removal->cli.json) {
+    if (removal->cli->json) {
         cli_print_json(json_pack("{s:s, s:b, s:i, s:b, s:O?}", "removed", name, "control", removal->control != NULL,
                                  "disks", removal->stopping.count, "disks_can_return", keeps_disks, "secrets",
                                  removal->secrets));
@@ -498,31 +492,31 @@ static enum dfs_status remove_host(struct removal *removal)
     return rc;
 }
 
-enum dfs_status cli_host_remove(int argc, char **argv)
-{
-    struct removal removal = {.host = NULL};
-    struct cli *cli = &removal.cli;
-    json_t *hosts = NULL;
-    int at;
-    enum dfs_status rc;
+/* The command line ------------------------------------------------------------------------------------------------- */
 
-    cli_options_init(cli, "host remove", option_list, sizeof option_list / sizeof option_list[0]);
-    while ((at = cli_options_next(cli, argc, argv)) >= 0)
-        removal.given[at] = option_list[at].value != NULL ? cli->options.value : "";
-    if (at == DFS_OPTIONS_BAD)
-        return DFS_BAD_USAGE;
-    if ((rc = cli_check_arguments(cli, 1, 1, "argument NAME")) != DFS_OK ||
-        (rc = host_session_open(cli, removal.given[OPTION_CONFIG_DIR], &removal.session)) != DFS_OK)
-        return rc;
-    rc = host_inventory_read(&removal.session, removal.given[OPTION_CONFIG_DIR], &hosts);
-    if (rc == DFS_OK)
-        rc = host_inventory_find(hosts, cli->operands[0], &removal.host);
+static const struct cli_option option_list[] = {
+    CLI_FLAG(removal, given.force, "force", 0, "remove a dead host even if it has the last replicas of some blocks"),
+    CLI_FLAG(removal, given.revoke, "revoke", 0,
+             "also revoke the stopped data servers, so that their disks cannot return"),
+    HOST_CONFIG_DIR(removal, given.config_dir),
+};
+
+static enum dfs_status run_removal(struct cli *cli, struct removal *removal)
+{
+    json_auto_t *hosts = nullptr;
+    enum dfs_status status = host_session_open(cli, removal->given.config_dir, &cli->session);
+
+    removal->cli = cli;
+    if (status == DFS_OK)
+        status = host_inventory_read(&cli->session, removal->given.config_dir, &hosts);
+    if (status == DFS_OK)
+        status = host_inventory_find(hosts, cli->operands[0], &removal->host);
     for (size_t i = 0; i < json_array_size(hosts); i++)
-        removal.control_hosts += !json_is_null(json_object_get(json_array_get(hosts, i), "control"));
-    if (rc == DFS_OK)
-        rc = remove_host(&removal);
-    cli_session_close(&removal.session);
-    json_decref(removal.secrets);
-    json_decref(hosts);
-    return rc;
+        removal->control_hosts += !json_is_null(json_object_get(json_array_get(hosts, i), "control"));
+    if (status == DFS_OK)
+        status = remove_host(removal);
+    json_decref(removal->secrets);
+    return status;
 }
+
+CLI_COMMAND_WITH(host_remove, run_removal, removal, option_list, .required = {"argument NAME"});

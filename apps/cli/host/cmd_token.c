@@ -1,9 +1,9 @@
 /* dfs host token: prints the line with which another host joins. */
 #include "apps/cli/admin/host_session.h"
 #include "apps/cli/admin/servers.h"
-#include "apps/cli/host/commands.h"
 #include "apps/cli/host/inventory.h"
 #include "apps/cli/host/invite.h"
+#include "apps/cli/host/options.h"
 #include "apps/common/auth/stored_rank.h"
 #include "apps/common/control/etcd_program.h"
 #include "apps/common/control/host_token.h"
@@ -28,35 +28,21 @@
 /* A restored metadata server accepts no change until it has stopped waiting for the data servers. */
 #define RESTORE_NS (180 * DFS_SECONDS)
 
-enum {
-    OPTION_CONTROL,
-    OPTION_REPLACE,
-    OPTION_GATEWAY,
-    OPTION_ROOT,
-    OPTION_ACCOUNT,
-    OPTION_EXPIRES,
-    OPTION_REVOKE,
-    OPTION_CONFIG_DIR,
-    OPTION_COUNT
-};
-
-static const struct dfs_option option_list[] = {
-    [OPTION_CONTROL] = {"control", 0, NULL, "also admit one control host, or as many as failover still needs"},
-    [OPTION_REPLACE] = {"replace", 0, "NAME", "also let the disks of this host or data server be replaced or moved"},
-    [OPTION_GATEWAY] = {"gateway", 0, NULL, "admit S3 gateways instead of data hosts, and create their account"},
-    [OPTION_ROOT] = {"root", 0, "PATH", "with --gateway: the directory of the buckets; default: " ROOT_DEFAULT},
-    [OPTION_ACCOUNT] = {"account", 0, "NAME", "with --gateway: the gateways' account; default: " ACCOUNT_DEFAULT},
-    [OPTION_EXPIRES] = {"expires", 0, "TIME",
-                        "the token's lifetime; default: " HOST_INVITE_LIFE ", or " HOST_INVITE_CONTROL_LIFE
-                        " with --control"},
-    [OPTION_REVOKE] = {"revoke", 0, NULL, "instead revoke all tokens that were created on this host"},
-    [OPTION_CONFIG_DIR] = HOST_OPTION_CONFIG_DIR,
-    CLI_OPTIONS,
+/* The options; nullptr: not given. */
+struct given {
+    bool control;
+    const char *replace;
+    bool gateway;
+    const char *root;
+    const char *account;
+    const char *expires;
+    bool revoke;
+    const char *config_dir;
 };
 
 struct command {
-    struct cli cli;
-    const char *given[OPTION_COUNT];
+    struct cli *cli;
+    struct given given;
     const char *directory;
     const char *life;
     uint64_t life_s;
@@ -65,11 +51,6 @@ struct command {
     json_t *record;
     struct dfs_why why;
 };
-
-static const char *option_or(const struct command *command, int option, const char *otherwise)
-{
-    return command->given[option] != NULL ? command->given[option] : otherwise;
-}
 
 static enum dfs_status refuse(enum dfs_status status, const char *words)
 {
@@ -90,8 +71,6 @@ static bool await_restore(const char *directory)
     dfs_waiting_stop(waiting);
     return !control_has(directory, CONTROL_RESTORED_FILE);
 }
-
-/* All functions return 0, or the exit code. */
 
 static enum dfs_status open_local(struct command *command)
 {
@@ -121,7 +100,7 @@ static enum dfs_status check_host(struct command *command)
     if (!control_has(command->directory, CONTROL_HOST_FILE) &&
         dfs_stored_rank(&command->local.auth).place != DFS_AUTH_FIRST)
         return refuse(DFS_REFUSED, "run this command on the host of the primary auth server");
-    if (command->given[OPTION_CONTROL] != NULL && control_find_etcd(&etcd, &command->why) != DFS_OK)
+    if (command->given.control && control_find_etcd(&etcd, &command->why) != DFS_OK)
         return refuse(DFS_BAD_CONFIG, command->why.text);
     if (!dfs_directory_is_locked(command->directory))
         return refuse(DFS_UNREACHABLE, "dfs-control is not running on this host; run: systemctl start dfs-control");
@@ -142,7 +121,7 @@ static enum dfs_status admit_control(struct command *command)
 /* A host's name stands for all its data servers, although the first of them has that name too. */
 static enum dfs_status admit_replacement(struct command *command, struct cli_session *session)
 {
-    const char *typed = command->given[OPTION_REPLACE];
+    const char *typed = command->given.replace;
     json_t *hosts = NULL;
     json_t *ids = json_array();
     json_t *host;
@@ -187,7 +166,7 @@ static enum dfs_status create_account(struct command *command, const char *accou
     json_decref(order);
     dfs_wipe(password, sizeof password);
     if (line == NULL)
-        return cli_bad_usage(&command->cli, "--account and --root must be valid UTF-8");
+        return cli_bad_usage(command->cli, "--account and --root must be valid UTF-8");
     status = control_change_accounts(command->directory, line, &answer, &command->why);
     dfs_wipe(line, strlen(line));
     free(line);
@@ -200,7 +179,7 @@ static enum dfs_status create_account(struct command *command, const char *accou
     }
     json_decref(reply);
     dfs_conf_text_close(&answer);
-    if (status == DFS_EXISTS && command->given[OPTION_ROOT] != NULL)
+    if (status == DFS_EXISTS && command->given.root != NULL)
         (void)fprintf(stderr,
                       "dfs: warning: the account %s exists, and keeps its root; for another one, add --account NAME\n",
                       dfs_quote_text(account).text);
@@ -209,10 +188,10 @@ static enum dfs_status create_account(struct command *command, const char *accou
 
 static enum dfs_status admit_gateway(struct command *command, struct cli_session *session)
 {
-    const char *account = option_or(command, OPTION_ACCOUNT, ACCOUNT_DEFAULT);
+    const char *account = cli_given_or(command->given.account, ACCOUNT_DEFAULT);
     char root[DFS_PATH_BYTES_MAX + 1];
     struct cli_job job = {.is_done = false};
-    enum dfs_status rc = cli_take_folder(&command->cli, option_or(command, OPTION_ROOT, ROOT_DEFAULT), root);
+    enum dfs_status rc = cli_take_folder(command->cli, cli_given_or(command->given.root, ROOT_DEFAULT), root);
 
     if (rc != DFS_OK || (rc = create_account(command, account, root)) != DFS_OK)
         return rc;
@@ -227,13 +206,13 @@ static enum dfs_status ask_cluster(struct command *command)
 {
     struct cli_session session;
 
-    if (command->given[OPTION_REPLACE] == NULL && command->given[OPTION_GATEWAY] == NULL)
+    if (command->given.replace == NULL && !command->given.gateway)
         return DFS_OK;
     enum dfs_status rc = cli_host_session_administer(command->directory, 0, "TOKEN", &session);
 
-    if (rc == DFS_OK && command->given[OPTION_REPLACE] != NULL)
+    if (rc == DFS_OK && command->given.replace != NULL)
         rc = admit_replacement(command, &session);
-    if (rc == DFS_OK && command->given[OPTION_GATEWAY] != NULL)
+    if (rc == DFS_OK && command->given.gateway)
         rc = admit_gateway(command, &session);
     cli_session_close(&session);
     return rc;
@@ -256,14 +235,13 @@ static void find_address(const struct command *command, char ret_text[DFS_ADDRES
 
 static enum dfs_status create(struct command *command)
 {
-    const bool is_only_gateway = command->given[OPTION_GATEWAY] != NULL && command->given[OPTION_CONTROL] == NULL &&
-                                 command->given[OPTION_REPLACE] == NULL;
+    const bool is_only_gateway = command->given.gateway && !command->given.control && command->given.replace == NULL;
     char address[DFS_ADDRESS_TEXT_BYTES];
     json_t *invitation = NULL;
     enum dfs_status rc = check_host(command);
 
     (void)json_object_set_new(command->record, "disks", json_boolean(!is_only_gateway));
-    if (rc == DFS_OK && command->given[OPTION_CONTROL] != NULL)
+    if (rc == DFS_OK && command->given.control)
         rc = admit_control(command);
     if (rc != DFS_OK || (rc = ask_cluster(command)) != DFS_OK)
         return rc;
@@ -273,7 +251,7 @@ static enum dfs_status create(struct command *command)
 
     if (status != DFS_OK)
         return refuse(status, command->why.text);
-    if (command->cli.json)
+    if (command->cli->json)
         cli_print_json(json_incref(invitation));
     else if (isatty(STDOUT_FILENO))
         (void)printf("On the host that joins, run this line within %s, with that host's %s. Keep it secret.\n\n  %s\n",
@@ -288,49 +266,55 @@ static enum dfs_status revoke_all(const struct command *command)
 {
     const unsigned count = host_token_revoke_all(command->directory);
 
-    if (command->cli.json)
+    if (command->cli->json)
         cli_print_json(json_pack("{s:i}", "revoked", count));
     else
         (void)printf("revoked %u token%s of %s\n", count, cli_plural(count), command->local.name);
     return DFS_OK;
 }
 
-static enum dfs_status run(struct command *command, int argc, char **argv)
-{
-    struct cli *cli = &command->cli;
-    int at;
-    enum dfs_status rc;
+/* The command line ------------------------------------------------------------------------------------------------- */
 
-    cli_options_init(cli, "host token", option_list, sizeof option_list / sizeof option_list[0]);
-    while ((at = cli_options_next(cli, argc, argv)) >= 0)
-        command->given[at] = option_list[at].value != NULL ? cli->options.value : "";
-    if (at == DFS_OPTIONS_BAD)
-        return DFS_BAD_USAGE;
-    if ((rc = cli_check_arguments(cli, 0, 0, "nothing")) != DFS_OK)
-        return rc;
-    if (command->given[OPTION_GATEWAY] == NULL &&
-        (command->given[OPTION_ROOT] != NULL || command->given[OPTION_ACCOUNT] != NULL))
+static const struct cli_option option_list[] = {
+    CLI_FLAG(command, given.control, "control", 0, "also admit one control host, or as many as failover still needs"),
+    CLI_TEXT(command, given.replace, "replace", 0, "NAME",
+             "also let the disks of this host or data server be replaced or moved"),
+    CLI_FLAG(command, given.gateway, "gateway", 0, "admit S3 gateways instead of data hosts, and create their account"),
+    CLI_TEXT(command, given.root, "root", 0, "PATH",
+             "with --gateway: the directory of the buckets; default: " ROOT_DEFAULT),
+    CLI_TEXT(command, given.account, "account", 0, "NAME",
+             "with --gateway: the gateways' account; default: " ACCOUNT_DEFAULT),
+    CLI_TEXT(command, given.expires, "expires", 0, "TIME",
+             "the token's lifetime; default: " HOST_INVITE_LIFE ", or " HOST_INVITE_CONTROL_LIFE " with --control"),
+    CLI_FLAG(command, given.revoke, "revoke", 0, "instead revoke all tokens that were created on this host"),
+    HOST_CONFIG_DIR(command, given.config_dir),
+};
+
+static enum dfs_status run(struct cli *cli, struct command *command)
+{
+    const struct given *given = &command->given;
+    const bool shapes_token =
+        given->control || given->gateway || given->replace != nullptr || given->expires != nullptr;
+    json_auto_t *record = json_object();
+
+    if (!given->gateway && (given->root != nullptr || given->account != nullptr))
         return cli_bad_usage(cli, "--root and --account require --gateway");
-    if (command->given[OPTION_REVOKE] != NULL && (cli->given & ((1U << OPTION_REVOKE) - 1)) != 0)
+    if (given->revoke && shapes_token)
         return cli_bad_usage(cli, "--revoke creates no token, and accepts only --config-dir");
-    command->directory = option_or(command, OPTION_CONFIG_DIR, SERVICE_CONFIG_DIR);
-    command->life = option_or(command, OPTION_EXPIRES,
-                              command->given[OPTION_CONTROL] != NULL ? HOST_INVITE_CONTROL_LIFE : HOST_INVITE_LIFE);
-    if ((rc = host_invite_read_life(cli, command->life, &command->life_s)) != DFS_OK ||
-        (rc = open_local(command)) != DFS_OK)
-        return rc;
-    return command->given[OPTION_REVOKE] != NULL ? revoke_all(command) : create(command);
-}
-
-enum dfs_status cli_host_token(int argc, char **argv)
-{
-    struct command *command = dfs_alloc_zero(sizeof *command);
-
-    command->record = json_object();
     (void)signal(SIGPIPE, SIG_IGN);
-    const enum dfs_status rc = run(command, argc, argv);
+    command->cli = cli;
+    command->record = record;
+    command->directory = cli_given_or(given->config_dir, SERVICE_CONFIG_DIR);
+    command->life = cli_given_or(given->expires, given->control ? HOST_INVITE_CONTROL_LIFE : HOST_INVITE_LIFE);
+    enum dfs_status status = host_invite_read_life(cli, command->life, &command->life_s);
 
-    json_decref(command->record);
-    dfs_free(command);
-    return rc;
+    if (status == DFS_OK)
+        status = open_local(command);
+    if (status != DFS_OK)
+        return status;
+    if (given->revoke)
+        return revoke_all(command);
+    return create(command);
 }
+
+CLI_COMMAND_WITH(host_token, run, command, option_list);

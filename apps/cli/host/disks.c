@@ -20,7 +20,7 @@
 
 #define NUMBER_BYTES 5 /* "-128" and its end */
 
-enum dfs_status host_disks_add(struct host_disks *disks, const struct cli *cli, const char *typed, bool is_fast)
+static enum dfs_status add_disk(struct host_disks *disks, const struct cli *cli, const char *typed, bool is_fast)
 {
     json_t *text = json_string(typed);
     const bool is_text = text != NULL && typed[0] != '\0';
@@ -33,6 +33,16 @@ enum dfs_status host_disks_add(struct host_disks *disks, const struct cli *cli, 
     disks->at[disks->count++] =
         (struct host_disk){.typed = typed, .is_fast = is_fast, .path = dfs_path_absolute(typed)};
     return DFS_OK;
+}
+
+enum dfs_status host_option_disk(struct cli *cli, const struct cli_option *, const char *value, void *field)
+{
+    return add_disk(field, cli, value, false);
+}
+
+enum dfs_status host_option_fast_disk(struct cli *cli, const struct cli_option *, const char *value, void *field)
+{
+    return add_disk(field, cli, value, true);
 }
 
 void host_disks_close(struct host_disks *disks)
@@ -242,7 +252,7 @@ enum dfs_status host_disks_check_cluster(const struct host_disks *disks, const s
 /* Configuring ------------------------------------------------------------------------------------------------------ */
 
 struct configuring {
-    struct cli cli;
+    const struct cli *cli;
     struct node_join_options options;
 };
 
@@ -250,7 +260,7 @@ static enum dfs_status configure(void *ctx)
 {
     const struct configuring *configuring = ctx;
 
-    return node_join(&configuring->cli, &configuring->options);
+    return node_join(configuring->cli, &configuring->options);
 }
 
 /* A host's first data server has the host's name. */
@@ -289,7 +299,7 @@ enum dfs_status host_disk_configure(const struct cli *cli, const struct host_dis
     options.file_name = disk->name;
     options.server_name = json_string_value(name);
     options.replaced = disk->kind == HOST_DISK_ADOPTED || disk->kind == HOST_DISK_EMPTY ? &disk->node : NULL;
-    const enum dfs_status rc = host_step(configure, &(struct configuring){*cli, options}, NULL);
+    const enum dfs_status rc = host_step(configure, &(struct configuring){cli, options}, NULL);
 
     json_decref(name);
     return rc;

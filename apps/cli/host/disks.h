@@ -34,8 +34,8 @@ struct host_disks {
     const char *machine;
 };
 
-/* Adds the value of --disk or --fast-disk. Returns -1, or the exit code. */
-enum dfs_status host_disks_add(struct host_disks *disks, const struct cli *cli, const char *typed, bool is_fast);
+/* The readers of --disk and --fast-disk, whose field is a struct host_disks. */
+cli_reader host_option_disk, host_option_fast_disk;
 void host_disks_close(struct host_disks *disks);
 
 /* Finds out what each disk holds, and names it. It changes nothing. */
@@ -52,7 +52,7 @@ static inline bool host_disk_needs_certificate(const struct host_disk *disk)
 /* The name that the data server of a NEW disk will get. A new reference. */
 json_t *host_disk_server_name(const struct host_disks *disks, const struct host_disk *disk, const char *host_name);
 
-/* Configures the disk's data server in a child process. `options` lacks what `disk` has. Returns the exit code. */
+/* Configures the disk's data server in a child process. `options` lacks what `disk` has. */
 enum dfs_status host_disk_configure(const struct cli *cli, const struct host_disk *disk, const char *host_name,
                                     struct node_join_options options);
 

@@ -21,7 +21,7 @@ bool host_gateway_is_configured(const char *config_dir);
 /* Checks the options, and that the gateway is installed. It changes nothing. */
 enum dfs_status host_gateway_check(const struct host_gateway *gateway, struct dfs_why *ret_why);
 
-/* Logs in with the account, and writes the profile and s3.json. Returns the exit code. */
+/* Logs in with the account, and writes the profile and s3.json. */
 enum dfs_status host_gateway_configure(const struct host_gateway *gateway, const char *account, const char *password);
 
 /* The path of the configured gateway's profile. */

@@ -14,12 +14,11 @@ struct host_init {
     struct host_disks *disks;
     bool starts;
     bool exists; /* an earlier command has created the cluster */
-    /* Creates the cluster for this address, and prints the JSON of dfs cluster init. Returns the exit code. */
+    /* Creates the cluster for this address, and prints the JSON of dfs cluster init. */
     enum dfs_status (*create)(void *ctx, const char *address);
     void *ctx;
 };
 
-/* Returns the exit code. */
 enum dfs_status host_init(const struct host_init *init);
 
 #endif

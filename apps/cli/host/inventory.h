@@ -9,12 +9,11 @@
 
 #include "apps/cli/cli.h"
 
-/* Root on a control host needs no login, also in another directory than the default. `config_dir` may be NULL. Returns
- * 0, or the exit code. */
+/* Root on a control host needs no login, also in another directory than the default. `config_dir` may be NULL. */
 enum dfs_status host_session_open(const struct cli *cli, const char *config_dir, struct cli_session *session);
 
 /*
- * *ret_hosts gets an array of objects, in the order of their names. Returns 0, or the exit code.
+ * *ret_hosts gets an array of objects, in the order of their names.
  *
  *     name, address   the address is "" for a host that has only gateways
  *     control         null, or {"name", "witness", "state"}
@@ -23,7 +22,7 @@ enum dfs_status host_session_open(const struct cli *cli, const char *config_dir,
  */
 enum dfs_status host_inventory_read(struct cli_session *session, const char *config_dir, json_t **ret_hosts);
 
-/* Finds a host by its name or IP address. Returns 0, or the exit code after printing that there is none, or several. */
+/* Finds a host by its name or IP address. Reports that there is none, or several. */
 enum dfs_status host_inventory_find(json_t *hosts, const char *typed, json_t **ret_host);
 
 /* Whether a data server of `servers` is stopped or dead. */

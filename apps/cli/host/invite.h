@@ -9,7 +9,7 @@
 #define HOST_INVITE_CONTROL_LIFE "1h"
 #define HOST_INVITE_LIFE "24h"
 
-/* Reads the value of --expires. Returns -1, or the exit code. */
+/* Reads the value of --expires. */
 enum dfs_status host_invite_read_life(const struct cli *cli, const char *life, uint64_t *ret_life_s);
 
 /* How other hosts reach this one, as HOST[:PORT]: by `name` if that resolves to a usable address, else by address. */

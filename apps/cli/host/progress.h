@@ -11,7 +11,7 @@ struct host_progress {
 };
 
 /* With `starts`, starts the servers if systemd can. If all of them run, waits until the agent at `agent` reports them
- * as working. Returns the exit code, after printing why they are not. */
+ * as working. Otherwise it reports why they are not. */
 enum dfs_status host_progress_await(const struct host_roles *roles, bool starts, const struct dfs_addr *agent,
                                     struct host_progress *ret_progress);
 

@@ -19,12 +19,12 @@ bool host_units_apply(const char *config_dir);
  * code, after printing a failure. */
 enum dfs_status host_systemctl(const char *const words[]);
 
-/* Stops the disk's data server. Returns the exit code. */
+/* Stops the disk's data server. */
 enum dfs_status host_units_stop_disk(const struct host_disk *disk);
 /* How the user does that, as a clause. A new reference. */
 json_t *host_units_stop_advice(const char *config_dir, const struct host_disk *disk);
 
-/* Enables and starts the units. Returns the exit code. */
+/* Enables and starts the units. */
 enum dfs_status host_units_start(const struct host_roles *roles);
 
 /* The commands that start those of the servers that are not running. A new reference to an array of texts. */

@@ -42,53 +42,30 @@
 /* --config and --bucket may be given this often. */
 #define PAIRS_MAX 64
 
-enum {
-    LOCAL_RECOMMENDED,
-    LOCAL_DATA,
-    LOCAL_METADATA,
-    LOCAL_DIR,
-    LOCAL_CONFIG,
-    LOCAL_WITH_S3,
-    LOCAL_LISTEN,
-    LOCAL_BUCKET,
-    LOCAL_FOREGROUND,
-    LOCAL_FAULTS
+/* The values of an option that can be repeated. */
+struct words {
+    const char *at[PAIRS_MAX];
+    size_t count;
 };
 
-static const struct dfs_option local_list[] = {
-    [LOCAL_RECOMMENDED] = CLI_OPTION_RECOMMENDED,
-    [LOCAL_DATA] = {"data", 0, "N", "number of data servers in a new cluster; default: 4"},
-    [LOCAL_METADATA] = {"metadata", 0, "N",
-                        "number of metadata servers in a new cluster; default: 1; more than one requires etcd"},
-    [LOCAL_DIR] = {"dir", 0, "DIR", "the cluster's directory; default: ~/.local/share/dfs/local"},
-    [LOCAL_CONFIG] = {"config", 0, "KEY=VALUE", "change a setting in every program that uses it; can be repeated"},
-    [LOCAL_WITH_S3] = {"s3", 0, NULL,
-                       "add an S3 gateway, and print its access key;\n"
-                       "$DFS_S3_ACCESS_KEY and $DFS_S3_SECRET_KEY replace the random key"},
-    [LOCAL_LISTEN] = {"s3-listen", 0, "ADDRESS",
-                      "with --s3: serve HTTP at this HOST:PORT; default: " LOCAL_S3_LISTEN "; port 0 picks one"},
-    [LOCAL_BUCKET] = {"bucket", 0, "NAME", "with --s3: create this bucket unless it exists; can be repeated"},
-    [LOCAL_FOREGROUND] = {"foreground", 0, NULL,
-                          "log to standard error until SIGTERM or Ctrl-C; fail if a server exits"},
-    [LOCAL_FAULTS] = {"faults", 0, NULL, "let tests inject faults into the servers, and log all events to files"},
-    CLI_OPTIONS,
+struct listen {
+    bool is_given;
+    struct dfs_addr addr;
 };
 
 struct local_options {
-    struct cli cli;
+    struct cli *cli;
     struct local_cluster cluster;
     int64_t data; /* 0: not given */
     int64_t metadata;
-    const char *pairs[PAIRS_MAX];
-    size_t pairs_count;
+    const char *directory;
+    struct words pairs;
     bool faults;
     bool wants_recommended;
     json_t *stored; /* what --recommended has stored in the new cluster; NULL: it does not apply */
     bool wants_s3;
-    bool has_s3_listen;
-    struct dfs_addr s3_listen;
-    const char *buckets[PAIRS_MAX];
-    size_t buckets_count;
+    struct listen s3_listen;
+    struct words buckets;
     struct local_s3_key key;
 };
 
@@ -300,8 +277,8 @@ static enum dfs_status make_buckets(const struct local_options *local, struct cl
     enum dfs_status rc = DFS_OK;
 
     session->quiet = false;
-    for (size_t i = 0; i <= local->buckets_count && rc == DFS_OK; i++) {
-        char *path = i > 0 ? dfs_path_join(LOCAL_S3_ROOT, local->buckets[i - 1]) : NULL;
+    for (size_t i = 0; i <= local->buckets.count && rc == DFS_OK; i++) {
+        char *path = i > 0 ? dfs_path_join(LOCAL_S3_ROOT, local->buckets.at[i - 1]) : NULL;
         struct cli_job job = {.is_done = false};
 
         job.id = dfs_start_make_folder(session->dfs, i > 0 ? path : LOCAL_S3_ROOT, true, NULL, cli_job_done, &job);
@@ -319,8 +296,8 @@ static void warn_if_overridden(const struct local_options *local, json_t *row)
 
     if (strcmp(cli_text_of(row, "source"), "cluster") != 0)
         return;
-    for (size_t i = 0; i < local->pairs_count; i++)
-        if (strncmp(local->pairs[i], name, count) == 0 && local->pairs[i][count] == '=')
+    for (size_t i = 0; i < local->pairs.count; i++)
+        if (strncmp(local->pairs.at[i], name, count) == 0 && local->pairs.at[i][count] == '=')
             (void)fprintf(stderr,
                           "dfs: local: warning: the cluster stores %s %s, which overrides --config; to remove it, "
                           "run: dfs config unset %s\n",
@@ -334,7 +311,7 @@ static enum dfs_status check_recommended(struct local_options *local, struct cli
     const bool is_restart = !local_is_new(&local->cluster);
     json_t *rows = NULL;
 
-    if (!is_marked && !(is_restart && local->pairs_count > 0))
+    if (!is_marked && !(is_restart && local->pairs.count > 0))
         return DFS_OK;
     session->quiet = !is_marked;
     const enum dfs_status rc = cli_recommend_compare(session, "local up", &rows);
@@ -373,7 +350,7 @@ static enum dfs_status wait_active(struct local_options *local)
     struct local_cluster *cluster = &local->cluster;
     const dfs_time_ns until = dfs_time_add(dfs_real_mono(), UP_MS * DFS_MILLISECONDS);
     char *profile = local_path(cluster, "profile", ".json");
-    struct cli cli = local->cli;
+    struct cli cli = *local->cli;
     struct states states = {.active = 0};
     struct cli_session session;
     bool restarted[LOCAL_DAEMONS_MAX] = {false};
@@ -450,8 +427,8 @@ static enum dfs_status start_gateway(struct local_options *local)
     bool restarted[LOCAL_DAEMONS_MAX] = {false};
     bool has_changed;
     struct dfs_why why;
-    enum dfs_status status =
-        local_s3_prepare(cluster, local->has_s3_listen ? &local->s3_listen : NULL, &local->key, &has_changed, &why);
+    enum dfs_status status = local_s3_prepare(cluster, local->s3_listen.is_given ? &local->s3_listen.addr : NULL,
+                                              &local->key, &has_changed, &why);
 
     if (status != DFS_OK)
         return fail(status, &why);
@@ -575,7 +552,7 @@ static void print_up(struct local_options *local)
     char *endpoint = gateway != NULL ? local_s3_endpoint(gateway) : NULL;
 
     save_variables(local, profile, endpoint);
-    if (local->cli.json)
+    if (local->cli->json)
         print_up_json(local, profile, endpoint);
     else
         print_up_text(local, profile, endpoint);
@@ -648,7 +625,7 @@ static bool is_other(struct local_options *local, int64_t wanted, enum dfs_role 
 
     if (wanted == 0 || (size_t)wanted == count)
         return false;
-    (void)cli_bad_usage(&local->cli,
+    (void)cli_bad_usage(local->cli,
                         "the cluster in %s has %zu %s servers; to use a different number of servers, create a new "
                         "cluster with another --dir",
                         local->cluster.directory, count, name);
@@ -666,7 +643,7 @@ static enum dfs_status up(struct local_options *local)
 
     if ((local->wants_s3 || (status == DFS_OK && local_s3_find(cluster) != NULL)) &&
         local_s3_key_from_environment(&local->key, &why) != DFS_OK)
-        return cli_bad_usage(&local->cli, "%s", why.text);
+        return cli_bad_usage(local->cli, "%s", why.text);
     if (is_new) {
         rc = check_etcd(local);
         if (rc != DFS_OK)
@@ -682,16 +659,16 @@ static enum dfs_status up(struct local_options *local)
         status = local_mark_recommended(cluster, &why);
     if (status == DFS_OK && local->wants_recommended)
         status = local_s3_recommend(cluster, &why);
-    if (status == DFS_OK && local->has_s3_listen && !dfs_address_is_loopback(&local->s3_listen))
+    if (status == DFS_OK && local->s3_listen.is_given && !dfs_address_is_loopback(&local->s3_listen.addr))
         status = local_s3_leave_loopback(cluster, &why);
     if (status != DFS_OK)
         return fail(status, &why);
-    if (local->pairs_count > 0 && local_is_running(cluster))
-        return cli_bad_usage(&local->cli,
+    if (local->pairs.count > 0 && local_is_running(cluster))
+        return cli_bad_usage(local->cli,
                              "the cluster in %s is running; stop it with dfs local down before changing its settings",
                              cluster->directory);
     if (cluster->is_foreground && local_is_running(cluster))
-        return cli_bad_usage(&local->cli, "--foreground: the cluster in %s is running; stop it with dfs local down",
+        return cli_bad_usage(local->cli, "--foreground: the cluster in %s is running; stop it with dfs local down",
                              cluster->directory);
     if (is_new && local_count(cluster, DFS_ROLE_DATA) < REPLICATION_DEFAULT) {
         /* With fewer servers than copies, nothing could be stored. A --config below may still set another number. */
@@ -700,11 +677,11 @@ static enum dfs_status up(struct local_options *local)
         if (status != DFS_OK)
             return fail(status, &why);
     }
-    for (size_t i = 0; i < local->pairs_count; i++) {
-        status = local_s3_has_setting(local->pairs[i]) ? local_s3_configure(cluster, local->pairs[i], &why)
-                                                       : local_configure(cluster, local->pairs[i], &why);
+    for (size_t i = 0; i < local->pairs.count; i++) {
+        status = local_s3_has_setting(local->pairs.at[i]) ? local_s3_configure(cluster, local->pairs.at[i], &why)
+                                                          : local_configure(cluster, local->pairs.at[i], &why);
         if (status == DFS_BAD_USAGE)
-            return cli_bad_usage(&local->cli, "--config: %s", why.text);
+            return cli_bad_usage(local->cli, "--config: %s", why.text);
         if (status != DFS_OK)
             return fail(status, &why);
     }
@@ -735,12 +712,12 @@ static enum dfs_status down(struct local_options *local)
     const size_t killed = stop_all(cluster);
     char word[CLI_SHOWN_BYTES];
 
-    if (local->cli.json)
+    if (local->cli->json)
         cli_print_json(json_pack("{s:s, s:i}", "dir", cluster->directory, "killed", (int)killed));
     else
         (void)printf("%sstopped; the data remains in %s; to restart: dfs local up --dir %s\n",
                      was_running ? "" : "already ", cluster->directory, cli_shell_word(cluster->directory, word));
-    if (was_running && !local->cli.json)
+    if (was_running && !local->cli->json)
         local_advise_unmount();
     return DFS_OK;
 }
@@ -756,7 +733,7 @@ static enum dfs_status status_of(struct local_options *local)
     if (rc != DFS_OK)
         return rc;
     list = json_array();
-    if (!local->cli.json)
+    if (!local->cli->json)
         (void)printf("%-6s  %-8s  %-21s  %-21s  %s\n", "NAME", "PROCESS", "ADDRESS", "HTTP", "NODE");
     for (size_t i = 0; i < cluster->count; i++) {
         const struct local_daemon *daemon = &cluster->daemons[i];
@@ -776,10 +753,10 @@ static enum dfs_status status_of(struct local_options *local)
         (void)json_array_append_new(list, json_pack("{s:s, s:s, s:s, s:i, s:b, s:s, s:s}", "name", daemon->name, "role",
                                                     local_role_name(daemon), "node", id, "pid", (int)pid, "running",
                                                     pid != 0, "address", address, "http", http));
-        if (!local->cli.json)
+        if (!local->cli->json)
             (void)printf("%-6s  %-8s  %-21s  %-21s  %s\n", daemon->name, process, address, http, id);
     }
-    if (local->cli.json)
+    if (local->cli->json)
         cli_print_json(json_incref(list));
     json_decref(list);
     return rc;
@@ -787,92 +764,122 @@ static enum dfs_status status_of(struct local_options *local)
 
 /* The command -------------------------------------------------------------------------------------------------------- */
 
-/* Returns -1, or the exit code. */
-static enum dfs_status take_s3_option(struct local_options *local, int at)
+static enum dfs_status read_servers(const struct cli *cli, const struct cli_option *option, const char *value, int most,
+                                    int64_t *ret_count)
 {
-    const struct cli *cli = &local->cli;
     struct dfs_why why;
 
-    local->wants_s3 = true;
-    if (at == LOCAL_LISTEN) {
-        if (dfs_address_resolve(cli->options.value, &local->s3_listen, &why) != DFS_OK)
-            return cli_bad_usage(cli, "--s3-listen: %s", why.text);
-        local->has_s3_listen = true;
-    } else if (at == LOCAL_BUCKET) {
-        if (!s3_bucket_name_is_valid(cli->options.value))
-            return cli_bad_usage(
-                cli, "--bucket: invalid name \"%s\": use 3 to 63 lowercase letters, digits, hyphens and dots",
-                dfs_quote_text(cli->options.value).text);
-        if (local->buckets_count == PAIRS_MAX)
-            return cli_bad_usage(cli, "--bucket can be given at most %d times", PAIRS_MAX);
-        local->buckets[local->buckets_count++] = cli->options.value;
-    }
+    if (dfs_count_parse(value, ret_count, &why) != DFS_OK)
+        return cli_bad_usage(cli, "--%s: %s", option->form.name, why.text);
+    if (*ret_count < 1 || *ret_count > most)
+        return cli_bad_usage(cli, "--%s: %s must be from 1 to %d", option->form.name, dfs_quote_text(value).text, most);
     return DFS_OK;
 }
 
-static enum dfs_status take_options(struct local_options *local, int argc, char **argv, const char **ret_directory)
+static enum dfs_status read_data(struct cli *cli, const struct cli_option *option, const char *value, void *field)
 {
-    struct cli *cli = &local->cli;
-    struct dfs_why why;
-    int at;
-
-    cli_options_init(cli, "local", local_list, sizeof local_list / sizeof local_list[0]);
-    while ((at = cli_options_next(cli, argc, argv)) >= 0) {
-        if (at == LOCAL_DIR) {
-            *ret_directory = cli->options.value;
-        } else if (at == LOCAL_RECOMMENDED) {
-            local->wants_recommended = true;
-        } else if (at == LOCAL_FAULTS) {
-            local->faults = true;
-        } else if (at == LOCAL_FOREGROUND) {
-            local->cluster.is_foreground = true;
-        } else if (at == LOCAL_WITH_S3 || at == LOCAL_LISTEN || at == LOCAL_BUCKET) {
-            const enum dfs_status rc = take_s3_option(local, at);
-
-            if (rc != DFS_OK)
-                return rc;
-        } else if (at == LOCAL_DATA) {
-            if (dfs_count_parse(cli->options.value, &local->data, &why) != DFS_OK)
-                return cli_bad_usage(cli, "--data: %s", why.text);
-            if (local->data < 1 || local->data > LOCAL_DATA_MAX)
-                return cli_bad_usage(cli, "--data: %s must be from 1 to %d", dfs_quote_text(cli->options.value).text,
-                                     LOCAL_DATA_MAX);
-        } else if (at == LOCAL_METADATA) {
-            if (dfs_count_parse(cli->options.value, &local->metadata, &why) != DFS_OK)
-                return cli_bad_usage(cli, "--metadata: %s", why.text);
-            if (local->metadata < 1 || local->metadata > DFS_METADATA_MAX)
-                return cli_bad_usage(cli, "--metadata: %s must be from 1 to %d",
-                                     dfs_quote_text(cli->options.value).text, DFS_METADATA_MAX);
-        } else {
-            if (local->pairs_count == PAIRS_MAX)
-                return cli_bad_usage(cli, "--config can be given at most %d times", PAIRS_MAX);
-            local->pairs[local->pairs_count++] = cli->options.value;
-        }
-    }
-    return at == DFS_OPTIONS_BAD ? DFS_BAD_USAGE : DFS_OK;
+    return read_servers(cli, option, value, LOCAL_DATA_MAX, field);
 }
 
-enum dfs_status cli_local(int argc, char **argv)
+static enum dfs_status read_metadata(struct cli *cli, const struct cli_option *option, const char *value, void *field)
 {
-    struct local_options *local = dfs_alloc_zero(sizeof *local);
-    const char *directory = NULL;
-    enum dfs_status rc = take_options(local, argc, argv, &directory);
+    return read_servers(cli, option, value, DFS_METADATA_MAX, field);
+}
 
-    if (rc == DFS_OK)
-        rc = cli_check_arguments(&local->cli, 1, 1, "subcommand");
-    if (rc == DFS_OK) {
-        local->cluster.claim = -1;
-        local->cluster.directory = directory != NULL ? dfs_path_absolute(directory) : dfs_local_default_directory();
-        if (directory == NULL)
-            local_advise_directory(&local->cluster, local->cli.operands[0]);
-        if (cli_is(&local->cli, "up"))
-            rc = up(local);
-        else
-            rc = cli_is(&local->cli, "down") ? down(local) : status_of(local);
-        local_close(&local->cluster);
+static enum dfs_status read_word(struct cli *cli, const struct cli_option *option, const char *value, void *field)
+{
+    struct words *words = field;
+
+    if (words->count == PAIRS_MAX)
+        return cli_bad_usage(cli, "--%s can be given at most %d times", option->form.name, PAIRS_MAX);
+    words->at[words->count++] = value;
+    return DFS_OK;
+}
+
+static enum dfs_status read_bucket(struct cli *cli, const struct cli_option *option, const char *value, void *field)
+{
+    if (!s3_bucket_name_is_valid(value))
+        return cli_bad_usage(cli,
+                             "--bucket: invalid name \"%s\": use 3 to 63 lowercase letters, digits, hyphens and dots",
+                             dfs_quote_text(value).text);
+    return read_word(cli, option, value, field);
+}
+
+static enum dfs_status read_listen(struct cli *cli, const struct cli_option *, const char *value, void *field)
+{
+    struct listen *listen = field;
+    struct dfs_why why;
+
+    if (dfs_address_resolve(value, &listen->addr, &why) != DFS_OK)
+        return cli_bad_usage(cli, "--s3-listen: %s", why.text);
+    listen->is_given = true;
+    return DFS_OK;
+}
+
+#define OPTION_DIR \
+    CLI_TEXT(local_options, directory, "dir", 0, "DIR", "the cluster's directory; default: ~/.local/share/dfs/local")
+
+static const struct cli_option up_options[] = {
+    CLI_RECOMMENDED(local_options, wants_recommended),
+    CLI_READ(local_options, data, int64_t, read_data, "data", 0, "N",
+             "number of data servers in a new cluster; default: 4"),
+    CLI_READ(local_options, metadata, int64_t, read_metadata, "metadata", 0, "N",
+             "number of metadata servers in a new cluster; default: 1; more than one requires etcd"),
+    OPTION_DIR,
+    CLI_READ(local_options, pairs, struct words, read_word, "config", 0, "KEY=VALUE",
+             "change a setting in every program that uses it; can be repeated"),
+    CLI_FLAG(local_options, wants_s3, "s3", 0,
+             "add an S3 gateway, and print its access key;\n"
+             "$DFS_S3_ACCESS_KEY and $DFS_S3_SECRET_KEY replace the random key"),
+    CLI_READ(local_options, s3_listen, struct listen, read_listen, "s3-listen", 0, "ADDRESS",
+             "with --s3: serve HTTP at this HOST:PORT; default: " LOCAL_S3_LISTEN "; port 0 picks one"),
+    CLI_READ(local_options, buckets, struct words, read_bucket, "bucket", 0, "NAME",
+             "with --s3: create this bucket unless it exists; can be repeated"),
+    CLI_FLAG(local_options, cluster.is_foreground, "foreground", 0,
+             "log to standard error until SIGTERM or Ctrl-C; fail if a server exits"),
+    CLI_FLAG(local_options, faults, "faults", 0,
+             "let tests inject faults into the servers, and log all events to files"),
+};
+
+static const struct cli_option dir_options[] = {
+    OPTION_DIR,
+};
+
+static enum dfs_status on_cluster(struct cli *cli, struct local_options *local,
+                                  enum dfs_status (*run)(struct local_options *local))
+{
+    local->cli = cli;
+    local->cluster.claim = -1;
+    if (local->directory != nullptr) {
+        local->cluster.directory = dfs_path_absolute(local->directory);
+    } else {
+        local->cluster.directory = dfs_local_default_directory();
+        local_advise_directory(&local->cluster, cli_last_word(cli->command));
     }
+    const enum dfs_status status = run(local);
+
+    local_close(&local->cluster);
     json_decref(local->stored);
     dfs_wipe(&local->key, sizeof local->key);
-    dfs_free(local);
-    return rc;
+    return status;
 }
+
+static enum dfs_status run_up(struct cli *cli, struct local_options *local)
+{
+    local->wants_s3 |= local->s3_listen.is_given || local->buckets.count > 0;
+    return on_cluster(cli, local, up);
+}
+
+static enum dfs_status run_down(struct cli *cli, struct local_options *local)
+{
+    return on_cluster(cli, local, down);
+}
+
+static enum dfs_status run_status(struct cli *cli, struct local_options *local)
+{
+    return on_cluster(cli, local, status_of);
+}
+
+CLI_COMMAND_WITH(local_up, run_up, local_options, up_options);
+CLI_COMMAND_WITH(local_down, run_down, local_options, dir_options);
+CLI_COMMAND_WITH(local_status, run_status, local_options, dir_options);

@@ -110,4 +110,8 @@ void local_mark_complete(const struct local_cluster *cluster);
 enum dfs_status local_start(const struct local_cluster *cluster, struct local_daemon *daemon, bool faults,
                             struct dfs_why *ret_why);
 
+/* An option of the commands that create a cluster. */
+#define CLI_RECOMMENDED(owner, field) \
+    CLI_FLAG(owner, field, "recommended", 0, "pin the defaults of a new cluster, so that meta.json cannot change them")
+
 #endif

@@ -5,7 +5,7 @@
 #include "apps/cli/cli.h"
 
 /* Adds it to the file that meta.json in config_dir names. With `lost`, the value of --lost, it declares that secret
- * lost instead. Returns the exit code. */
+ * lost instead. */
 enum dfs_status cluster_secret(const struct cli *cli, const char *config_dir, const char *lost);
 
 #endif

@@ -20,21 +20,17 @@
 
 #define PEM_FILE_BYTES_MAX (256 * 1024)
 
-enum { CA_OUT, CA_NODE, CA_PUBLIC_KEY, CA_CONFIG, CA_OPTIONS };
-
-static const struct dfs_option ca_list[] = {
-    [CA_OUT] = {"out", 0, "FILE", "write the certificate and its private key to this new file"},
-    [CA_NODE] = {"node", 0, "ID", "the ID of an existing server; default: a new ID"},
-    [CA_PUBLIC_KEY] = {"public-key", 0, "FILE", "sign this public key (PEM) instead of generating a key pair"},
-    [CA_CONFIG] = {"config", 'c', "FILE",
-                   "this control host's auth.json; to issue, the default is " SERVICE_CONFIG_DIR "/auth.json.\n"
-                   "To list, the host's certificate then replaces a login"},
-    CLI_OPTIONS,
+/* The options; nullptr: not given. */
+struct given {
+    const char *out;
+    const char *node;
+    const char *public_key;
+    const char *config;
 };
 
 struct order {
     const struct cli *cli;
-    const char *given[CA_OPTIONS];
+    struct given given;
 };
 
 static char *join_texts(const char *first, const char *second)
@@ -72,7 +68,7 @@ static void print_end(const struct order *order, const char *file, const char *c
 static enum dfs_status show(const struct order *order)
 {
     char fingerprint[FINGERPRINT_TEXT_BYTES];
-    const char *file = order->cli->operands_count > 1 ? order->cli->operands[1] : SERVICE_CONFIG_DIR "/ca.pem";
+    const char *file = order->cli->operands_count > 0 ? order->cli->operands[0] : SERVICE_CONFIG_DIR "/ca.pem";
     struct dfs_why why;
     char *text = NULL;
     enum dfs_status status = fingerprint_of_file(file, fingerprint, &why);
@@ -119,7 +115,7 @@ static enum dfs_status show_ca(const struct dfs_daemon_config *auth, char **cert
 static enum dfs_status sign(const struct order *order, const struct dfs_daemon_config *auth, enum dfs_role role,
                             const struct dfs_id *node, char **ret_text, struct dfs_why *ret_why)
 {
-    const char *file = order->given[CA_PUBLIC_KEY];
+    const char *file = order->given.public_key;
     struct dfs_cert ca = {NULL, NULL};
     struct dfs_cert own = {NULL, NULL};
     char *public_key = NULL;
@@ -151,8 +147,7 @@ static enum dfs_status sign(const struct order *order, const struct dfs_daemon_c
 
 static enum dfs_status issue(const struct order *order)
 {
-    const char *config_file =
-        order->given[CA_CONFIG] != NULL ? order->given[CA_CONFIG] : SERVICE_CONFIG_DIR "/auth.json";
+    const char *config_file = order->given.config != NULL ? order->given.config : SERVICE_CONFIG_DIR "/auth.json";
     struct dfs_daemon_config *auth = dfs_alloc_zero(sizeof *auth);
     struct dfs_id node = making_id();
     struct dfs_conf_error error;
@@ -161,16 +156,14 @@ static enum dfs_status issue(const struct order *order)
     enum dfs_status status = DFS_OK;
     char *text = NULL;
 
-    if (!find_role(order->cli->operands_count > 1 ? order->cli->operands[1] : "", &role)) {
+    if (!find_role(order->cli->operands_count > 0 ? order->cli->operands[0] : "", &role)) {
         dfs_free(auth);
-        return cli_bad_usage(order->cli,
-                             "issue: specify the kind of server that the certificate is for: data, meta or auth");
+        return cli_bad_usage(order->cli, "specify the kind of server that the certificate is for: data, meta or auth");
     }
-    if (order->given[CA_OUT] == NULL ||
-        (order->given[CA_NODE] != NULL && !dfs_id_parse(order->given[CA_NODE], &node))) {
+    if (order->given.out == NULL || (order->given.node != NULL && !dfs_id_parse(order->given.node, &node))) {
         dfs_free(auth);
-        return cli_bad_usage(order->cli, order->given[CA_OUT] == NULL ? "issue: missing option --out FILE"
-                                                                      : "issue: --node must be the UUID of a server");
+        return cli_bad_usage(order->cli, order->given.out == NULL ? "missing option --out FILE"
+                                                                  : "--node must be the UUID of a server");
     }
     if (dfs_config_read(config_file, DFS_ROLE_AUTH, auth, &error) != DFS_OK) {
         dfs_why_set(&why, "%s", error.text);
@@ -181,9 +174,9 @@ static enum dfs_status issue(const struct order *order)
     if (status == DFS_OK)
         status = sign(order, auth, role, &node, &text, &why);
     if (status == DFS_OK)
-        status = dfs_file_write(order->given[CA_OUT], text, strlen(text), 0600, &why);
+        status = dfs_file_write(order->given.out, text, strlen(text), 0600, &why);
     if (status == DFS_OK)
-        print_end(order, order->given[CA_OUT], text);
+        print_end(order, order->given.out, text);
     wipe_free(text);
     dfs_free(auth);
     return status == DFS_OK ? DFS_OK : cli_fail("ca issue", status, why.text);
@@ -326,22 +319,13 @@ static enum dfs_status renew_one(const struct order *order, const char *file)
     return status == DFS_OK ? DFS_OK : cli_fail("ca renew", status, why.text);
 }
 
-static enum dfs_status renew(const struct order *order)
+static enum dfs_status renew(struct cli *cli)
 {
-    const int count = order->cli->operands_count;
-    enum dfs_status rc = DFS_OK;
+    enum dfs_status status = DFS_OK;
 
-    if (count < 2)
-        return cli_bad_usage(
-            order->cli,
-            "renew: missing argument; specify one or more daemon configuration files, such as " SERVICE_CONFIG_DIR
-            "/meta.json");
-    for (int i = 1; i < count; i++) {
-        const enum dfs_status one = renew_one(order, order->cli->operands[i]);
-
-        rc = cli_worse(rc, one);
-    }
-    return rc;
+    for (int i = 0; i < cli->operands_count; i++)
+        status = cli_worse(status, renew_one(&(struct order){.cli = cli}, cli->operands[i]));
+    return status;
 }
 
 /* dfs ca list ------------------------------------------------------------------------------------------------------ */
@@ -355,8 +339,8 @@ static enum dfs_status list(const struct order *order)
     size_t i;
     enum dfs_status rc;
 
-    if (order->given[CA_CONFIG] != NULL) {
-        char *directory = dfs_path_beside(order->given[CA_CONFIG], ".");
+    if (order->given.config != NULL) {
+        char *directory = dfs_path_beside(order->given.config, ".");
 
         rc = cli_host_servers_read(directory, "CERTIFICATES", &session, &servers);
         dfs_free(directory);
@@ -385,20 +369,44 @@ static enum dfs_status list(const struct order *order)
     return rc;
 }
 
-enum dfs_status cli_ca(int argc, char **argv)
-{
-    struct cli cli;
-    struct order order = {.cli = &cli};
-    int at;
+/* The command line ------------------------------------------------------------------------------------------------- */
 
-    cli_options_init(&cli, "ca", ca_list, sizeof ca_list / sizeof ca_list[0]);
-    while ((at = cli_options_next(&cli, argc, argv)) >= 0)
-        order.given[at] = cli.options.value;
-    if (at == DFS_OPTIONS_BAD)
-        return DFS_BAD_USAGE;
-    if (cli_is(&cli, "show"))
-        return show(&order);
-    if (cli_is(&cli, "issue"))
-        return issue(&order);
-    return cli_is(&cli, "renew") ? renew(&order) : list(&order);
+#define OPTION_CONFIG \
+    CLI_TEXT(order, given.config, "config", 'c', "FILE", \
+             "this control host's auth.json; to issue, the default is " SERVICE_CONFIG_DIR "/auth.json.\n" \
+             "To list, the host's certificate then replaces a login")
+
+static const struct cli_option list_options[] = {
+    OPTION_CONFIG,
+};
+
+static const struct cli_option issue_options[] = {
+    CLI_TEXT(order, given.out, "out", 0, "FILE", "write the certificate and its private key to this new file"),
+    CLI_TEXT(order, given.node, "node", 0, "ID", "the ID of an existing server; default: a new ID"),
+    CLI_TEXT(order, given.public_key, "public-key", 0, "FILE",
+             "sign this public key (PEM) instead of generating a key pair"),
+    OPTION_CONFIG,
+};
+
+static enum dfs_status run_list(struct cli *cli, struct order *order)
+{
+    order->cli = cli;
+    return list(order);
 }
+
+static enum dfs_status run_issue(struct cli *cli, struct order *order)
+{
+    order->cli = cli;
+    return issue(order);
+}
+
+static enum dfs_status run_show(struct cli *cli)
+{
+    return show(&(struct order){.cli = cli});
+}
+
+CLI_COMMAND_WITH(ca_list, run_list, order, list_options);
+CLI_COMMAND(ca_renew, renew, .required = {"argument CONFIG, such as " SERVICE_CONFIG_DIR "/meta.json"},
+            .optional = CLI_ANY);
+CLI_COMMAND_WITH(ca_issue, run_issue, order, issue_options, .optional = 1);
+CLI_COMMAND(ca_show, run_show, .optional = 1);

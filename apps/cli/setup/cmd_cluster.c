@@ -2,9 +2,8 @@
 #include "apps/cli/admin/host_session.h"
 #include "apps/cli/admin/recommend.h"
 #include "apps/cli/admin/servers.h"
-#include "apps/cli/admin/survey.h"
 #include "apps/cli/backup/commands.h"
-#include "apps/cli/cli.h"
+#include "apps/cli/calls.h"
 #include "apps/cli/host/init.h"
 #include "apps/cli/setup/cluster_auth.h"
 #include "apps/cli/setup/cluster_metadata.h"
@@ -33,74 +32,35 @@
 #define PEM_FILE_BYTES_MAX (256 * 1024)
 #define HTTP_STEP 10 /* from a daemon's port to that of its /metrics */
 
-enum {
-    CLUSTER_DISK,
-    CLUSTER_FAST_DISK,
-    CLUSTER_START,
-    CLUSTER_BACKUP_RECIPIENT,
-    CLUSTER_ZONE,
-    CLUSTER_HOST,
-    CLUSTER_ADDRESS,
-    CLUSTER_CONFIG_DIR,
-    CLUSTER_DATA_DIR,
-    CLUSTER_CA,
-    CLUSTER_CA_KEY,
-    CLUSTER_RECOMMENDED,
-    CLUSTER_EXPIRES,
-    CLUSTER_REPLACE,
-    CLUSTER_OUT,
-    CLUSTER_LOST,
-    CLUSTER_PASSPHRASE_FILE,
-    CLUSTER_RECIPIENT,
-    CLUSTER_KEEP,
-    CLUSTER_EVERY,
-    CLUSTER_IDENTITY,
-    CLUSTER_SECRETS,
-    CLUSTER_FILES,
-    CLUSTER_YES,
-    CLUSTER_OPTIONS
-};
-
-static const struct dfs_option cluster_list[] = {
-    [CLUSTER_DISK] = {"disk", 0, "DIR", "an empty directory on a disk, for this host's blocks; can be repeated"},
-    [CLUSTER_FAST_DISK] = {"fast-disk", 0, "DIR",
-                           "the same for a disk, usually an SSD, that is kept for the storage label fast"},
-    [CLUSTER_START] = {"start", 0, NULL, "enable and start the servers with systemd, and wait until they work"},
-    [CLUSTER_BACKUP_RECIPIENT] = {"backup-recipient", 0, "KEY",
-                                  "take nightly backups for this age or SSH public key, or for all keys in this file"},
-    [CLUSTER_ZONE] = {"zone", 0, "ZONE", "with --disk: failure domain, such as a rack"},
-    [CLUSTER_HOST] = {"host", 0, "NAME", "with --disk: the physical machine, if other hosts share it"},
-    [CLUSTER_ADDRESS] = {"address", 0, "HOST[:PORT]",
-                         "the name at which others reach this host; default: its host "
-                         "name.\n"
-                         "The auth server listens on PORT (default: " DFS_PORT_AUTH
-                         "), the metadata server on PORT+1.\n"
-                         "With several control hosts, etcd and dfs-control use PORT-3 to PORT-1"},
-    [CLUSTER_CONFIG_DIR] = {"config-dir", 0, "DIR",
-                            "directory for configuration files, keys and certificates; default: " SERVICE_CONFIG_DIR},
-    [CLUSTER_DATA_DIR] = {"data-dir", 0, "DIR", "directory for the servers' data; default: " SERVICE_DATA_DIR},
-    [CLUSTER_CA] = {"ca", 0, "FILE", "use your own CA certificate chain, with the root last; default: create a CA"},
-    [CLUSTER_CA_KEY] = {"ca-key", 0, "FILE", "the private key of the first certificate in --ca"},
-    [CLUSTER_RECOMMENDED] = CLI_OPTION_RECOMMENDED,
-    [CLUSTER_EXPIRES] = {"expires", 0, "TIME",
-                         "lifetime of the join token; default: " TOKEN_LIFE ", or 1h with --disk or --start"},
-    [CLUSTER_REPLACE] = {"replace", 0, "NAME", "for dfs node join --replace, as the existing data server NAME"},
-    [CLUSTER_OUT] = {"out", 0, "DIR", "write the new server's files to this new directory"},
-    [CLUSTER_LOST] = {"lost", 0, "NUMBER", "mark secret NUMBER as lost, so that dfs-meta starts without it"},
-    [CLUSTER_PASSPHRASE_FILE] = {"passphrase-file", 0, "FILE", "read the passphrase from FILE; default: ask for it"},
-    [CLUSTER_RECIPIENT] = {"recipient", 0, "KEY", "encrypt to this age or SSH public key, or to all keys in this file"},
-    [CLUSTER_KEEP] = {"keep", 0, "N", "with DIR: delete all but this cluster's newest N archives"},
-    [CLUSTER_EVERY] = {"every", 0, "DURATION", "how often this backup runs, so that dfs status notices when it stops"},
-    [CLUSTER_IDENTITY] = {"identity", 0, "FILE", "the private key of a recipient"},
-    [CLUSTER_SECRETS] = {"secrets", 0, "DIR", "for a file of dfs meta backup, the CA, secrets and auth/"},
-    [CLUSTER_FILES] = {"files", 0, NULL, "list the files instead of a summary"},
-    [CLUSTER_YES] = {"yes", 0, NULL, "on a former control host, set its old files aside without asking"},
-    CLI_OPTIONS,
+/* The options; nullptr: not given. */
+struct given {
+    bool start;
+    const char *backup_recipient;
+    const char *zone;
+    const char *host;
+    const char *address;
+    const char *config_dir;
+    const char *data_dir;
+    const char *ca;
+    const char *ca_key;
+    bool recommended;
+    const char *expires;
+    const char *replace;
+    const char *out;
+    const char *lost;
+    const char *passphrase_file;
+    const char *recipient;
+    const char *keep;
+    const char *every;
+    const char *identity;
+    const char *secrets;
+    bool files;
+    bool yes;
 };
 
 struct plan {
     const struct cli *cli;
-    const char *given[CLUSTER_OPTIONS];
+    struct given given;
     const char *config_dir;
     char *data_dir; /* absolute, because a relative path in a configuration file starts at that file */
     char address[DFS_ADDRESS_TEXT_BYTES]; /* HOST:PORT of auth */
@@ -118,15 +78,10 @@ struct made {
     char token[JOIN_TOKEN_BYTES];
 };
 
-static const char *option_or(const char *given, const char *otherwise)
-{
-    return given != NULL ? given : otherwise;
-}
-
 /* Such a command prints a line for dfs join instead of a token for dfs node join. */
 static bool sets_up_host(const struct plan *plan)
 {
-    return plan->disks.count > 0 || plan->given[CLUSTER_START] != NULL;
+    return plan->disks.count > 0 || plan->given.start;
 }
 
 /* Making the files ------------------------------------------------------------------------------------------------- */
@@ -136,11 +91,11 @@ static enum dfs_status take_ca(struct plan *plan, struct dfs_why *ret_why)
 {
     enum dfs_status status;
 
-    if (plan->given[CLUSTER_CA] == NULL)
+    if (plan->given.ca == NULL)
         return dfs_ca_make("dfs cluster", &plan->ca);
-    status = dfs_file_read(plan->given[CLUSTER_CA], PEM_FILE_BYTES_MAX, &plan->ca.certificate, NULL, ret_why);
+    status = dfs_file_read(plan->given.ca, PEM_FILE_BYTES_MAX, &plan->ca.certificate, NULL, ret_why);
     if (status == DFS_OK)
-        status = dfs_file_read(plan->given[CLUSTER_CA_KEY], PEM_FILE_BYTES_MAX, &plan->ca.key, NULL, ret_why);
+        status = dfs_file_read(plan->given.ca_key, PEM_FILE_BYTES_MAX, &plan->ca.key, NULL, ret_why);
     return status;
 }
 
@@ -223,7 +178,7 @@ static enum dfs_status make_stores(const struct plan *plan, struct made *made)
     const char **option = &store[5];
     enum dfs_status rc;
 
-    if (plan->given[CLUSTER_RECOMMENDED] != NULL)
+    if (plan->given.recommended)
         *option++ = "--recommended";
     if (plan->backup_keys[0] != '\0') {
         *option++ = "--backup-recipient";
@@ -232,7 +187,7 @@ static enum dfs_status make_stores(const struct plan *plan, struct made *made)
     making_password(made->password);
     rc = making_run("dfs-auth", admin, made->password);
     if (rc == DFS_OK && !sets_up_host(plan))
-        rc = join_token_make(auth, option_or(plan->given[CLUSTER_EXPIRES], TOKEN_LIFE), made->fingerprint, NULL, false,
+        rc = join_token_make(auth, cli_given_or(plan->given.expires, TOKEN_LIFE), made->fingerprint, NULL, false,
                              made->token);
     if (rc == DFS_OK)
         rc = making_run("dfs-meta", store, NULL);
@@ -273,9 +228,8 @@ static void say(const struct plan *plan, const struct made *made, json_t *stored
                  "                        dfs-control --config-dir %s\n"
                  "on each data host:      dfs node join %s --disk DIR --token TOKEN\n"
                  "on a client:            dfs login " MAKING_ADMIN " --cluster %s --fingerprint FINGERPRINT\n",
-                 plan->config_dir, made->fingerprint, made->password,
-                 option_or(plan->given[CLUSTER_EXPIRES], TOKEN_LIFE), made->token, plan->config_dir, plan->config_dir,
-                 plan->config_dir, host, host);
+                 plan->config_dir, made->fingerprint, made->password, cli_given_or(plan->given.expires, TOKEN_LIFE),
+                 made->token, plan->config_dir, plan->config_dir, plan->config_dir, host, host);
 }
 
 /* dfs cluster init ------------------------------------------------------------------------------------------------- */
@@ -290,11 +244,11 @@ static enum dfs_status check_plan(struct plan *plan)
     char own[256] = "";
     struct dfs_why why;
 
-    if ((plan->given[CLUSTER_CA] == NULL) != (plan->given[CLUSTER_CA_KEY] == NULL))
+    if ((plan->given.ca == NULL) != (plan->given.ca_key == NULL))
         return cli_bad_usage(plan->cli, "--ca and --ca-key must be used together");
-    if (plan->given[CLUSTER_ADDRESS] == NULL && gethostname(own, sizeof own - 1) != 0)
+    if (plan->given.address == NULL && gethostname(own, sizeof own - 1) != 0)
         return cli_bad_usage(plan->cli, "cannot determine this host's name; use --address HOST");
-    if (cluster_address(option_or(plan->given[CLUSTER_ADDRESS], own), 0, plan->address, &why) != DFS_OK)
+    if (cluster_address(cli_given_or(plan->given.address, own), 0, plan->address, &why) != DFS_OK)
         return cli_bad_usage(plan->cli, "--address: %s", why.text);
     plan->port = (unsigned)strtoul(strrchr(plan->address, ':') + 1, NULL, 10);
     return DFS_OK;
@@ -403,16 +357,16 @@ static enum dfs_status init(struct plan *plan)
     if (status == DFS_OK)
         status = make_files(plan, &made, &why);
     if (status == DFS_OK)
-        status = making_json(plan->config_dir, CREATED_WITH, "",
-                             json_pack("{s:b, s:s}", "recommended", plan->given[CLUSTER_RECOMMENDED] != NULL,
-                                       "backup_recipient", plan->backup_keys),
-                             &why);
+        status = making_json(
+            plan->config_dir, CREATED_WITH, "",
+            json_pack("{s:b, s:s}", "recommended", plan->given.recommended, "backup_recipient", plan->backup_keys),
+            &why);
     dfs_cert_close(&plan->ca);
     if (status != DFS_OK)
         return fail(status, &why);
     rc = make_stores(plan, &made);
     if (rc == DFS_OK) {
-        json_t *stored = plan->given[CLUSTER_RECOMMENDED] != NULL ? cli_recommend_initial() : NULL;
+        json_t *stored = plan->given.recommended ? cli_recommend_initial() : NULL;
 
         end(plan);
         say(plan, &made, stored);
@@ -430,19 +384,18 @@ static enum dfs_status create_for_host(void *ctx, const char *address)
 
     cli.json = true;
     plan->cli = &cli;
-    plan->given[CLUSTER_ADDRESS] = address;
+    plan->given.address = address;
     const enum dfs_status rc = init(plan);
 
     plan->cli = own;
     return rc;
 }
 
-/* Returns -1, or the exit code if a repeated command asks for more than the one that created the cluster. */
+/* Refuses a repeated command that asks for more than the one that created the cluster. */
 static enum dfs_status check_repetition(const struct plan *plan)
 {
     json_t *first = control_read_json(plan->config_dir, CREATED_WITH);
-    const bool adds_recommended =
-        plan->given[CLUSTER_RECOMMENDED] != NULL && !json_is_true(json_object_get(first, "recommended"));
+    const bool adds_recommended = plan->given.recommended && !json_is_true(json_object_get(first, "recommended"));
     const bool adds_recipient =
         plan->backup_keys[0] != '\0' && strcmp(plan->backup_keys, control_text(first, "backup_recipient")) != 0;
 
@@ -458,12 +411,12 @@ static enum dfs_status check_repetition(const struct plan *plan)
 
 static enum dfs_status init_host(struct plan *plan)
 {
-    const char *recipient = plan->given[CLUSTER_BACKUP_RECIPIENT];
+    const char *recipient = plan->given.backup_recipient;
     struct dfs_why why;
 
     if (recipient != NULL && dfs_recipient_parse(recipient, plan->backup_keys, &why) != DFS_OK)
         return cli_bad_usage(plan->cli, "--backup-recipient: %s", why.text);
-    if (plan->disks.count == 0 && (plan->given[CLUSTER_ZONE] != NULL || plan->given[CLUSTER_HOST] != NULL))
+    if (plan->disks.count == 0 && (plan->given.zone != NULL || plan->given.host != NULL))
         return cli_bad_usage(plan->cli, "--zone and --host require --disk");
     if (!sets_up_host(plan))
         return init(plan);
@@ -471,16 +424,16 @@ static enum dfs_status init_host(struct plan *plan)
 
     if (rc != DFS_OK)
         return rc;
-    plan->disks.zone = plan->given[CLUSTER_ZONE];
-    plan->disks.machine = plan->given[CLUSTER_HOST];
+    plan->disks.zone = plan->given.zone;
+    plan->disks.machine = plan->given.host;
     return host_init(&(struct host_init){.cli = plan->cli,
                                          .config_dir = plan->config_dir,
-                                         .address = plan->given[CLUSTER_ADDRESS],
-                                         .life = plan->given[CLUSTER_EXPIRES],
-                                         .zone = plan->given[CLUSTER_ZONE],
-                                         .machine = plan->given[CLUSTER_HOST],
+                                         .address = plan->given.address,
+                                         .life = plan->given.expires,
+                                         .zone = plan->given.zone,
+                                         .machine = plan->given.host,
                                          .disks = &plan->disks,
-                                         .starts = plan->given[CLUSTER_START] != NULL,
+                                         .starts = plan->given.start,
                                          .exists = is_complete(plan),
                                          .create = create_for_host,
                                          .ctx = plan});
@@ -488,42 +441,34 @@ static enum dfs_status init_host(struct plan *plan)
 
 /* dfs cluster token ------------------------------------------------------------------------------------------------ */
 
-static void take_without(void *ctx, const struct dfs_client_result *result)
-{
-    struct dfs_m_without_page *sum = ctx;
-    const struct dfs_m_without_page *page = result->message;
-
-    if (result->status != DFS_OK || result->number != DFS_MSG_WITHOUT_PAGE)
-        return;
-    sum->next = page->next;
-    sum->nowhere_else += page->nowhere_else;
-}
-
 /* Warns if some blocks have no replica on another server. A leader that cannot tell must not prevent a replacement. */
 static bool warn_of_last_replicas(struct cli_session *session, const char *id, const char *name)
 {
     struct dfs_w_member member;
-    struct dfs_m_without_page sum = {0};
+    CLI_OWNED struct dfs_m_without_page *page = nullptr;
+    uint64_t nowhere_else = 0;
     enum dfs_status rc = dfs_id_parse(id, &member.node) ? DFS_OK : DFS_NOT_FOUND;
 
     session->quiet = true;
-    for (bool has_more = rc == DFS_OK; has_more; has_more = rc == DFS_OK && sum.next != 0 && session->interrupts == 0) {
-        const struct dfs_m_without ask = {.nodes = &member, .nodes_count = 1, .next = sum.next};
+    for (bool has_more = rc == DFS_OK; has_more; has_more = page->next != 0 && session->interrupts == 0) {
+        const struct dfs_m_without ask = {.nodes = &member, .nodes_count = 1, .next = page != nullptr ? page->next : 0};
 
-        sum.next = 0;
-        rc = cli_session_do(session, "cluster token", DFS_CLIENT_WITHOUT, &ask, take_without, &sum);
+        rc = cli_call_without(session, "cluster token", &ask, &page);
+        if (rc != DFS_OK)
+            break;
+        nowhere_else += page->nowhere_else;
     }
-    if (sum.nowhere_else > 0)
+    if (nowhere_else > 0)
         (void)fprintf(stderr,
                       "dfs: warning: %s may hold the last replicas of %llu blocks, which a new disk would lack; if its "
                       "disk still works, drain the server first\n",
-                      name, (unsigned long long)sum.nowhere_else);
+                      name, (unsigned long long)nowhere_else);
     else if (rc != DFS_OK)
         (void)fprintf(stderr, "dfs: warning: cannot check whether %s holds the last replica of a block\n", name);
-    return sum.nowhere_else > 0;
+    return nowhere_else > 0;
 }
 
-/* Finds the data server of --replace. Returns the exit code. */
+/* Finds the data server of --replace. */
 static enum dfs_status find_replaced(const struct plan *plan, char ret_id[DFS_ID_TEXT_BYTES],
                                      bool *ret_has_last_replicas)
 {
@@ -533,10 +478,10 @@ static enum dfs_status find_replaced(const struct plan *plan, char ret_id[DFS_ID
     enum dfs_status rc = cli_host_servers_read(plan->config_dir, "cluster token", &session, &servers);
 
     if (rc == DFS_OK)
-        rc = cli_server_find(&session, servers, "cluster token", plan->given[CLUSTER_REPLACE], &server);
+        rc = cli_server_find(&session, servers, "cluster token", plan->given.replace, &server);
     if (rc == DFS_OK)
         (void)snprintf(ret_id, DFS_ID_TEXT_BYTES, "%s", cli_text_of(server, "node"));
-    *ret_has_last_replicas = rc == DFS_OK && warn_of_last_replicas(&session, ret_id, plan->given[CLUSTER_REPLACE]);
+    *ret_has_last_replicas = rc == DFS_OK && warn_of_last_replicas(&session, ret_id, plan->given.replace);
     json_decref(servers);
     cli_session_close(&session);
     return rc;
@@ -549,8 +494,8 @@ static enum dfs_status token(struct plan *plan)
     struct made made = {.token = ""};
     struct dfs_why why;
     const enum dfs_status status = fingerprint_of_file(ca, made.fingerprint, &why);
-    const char *life = option_or(plan->given[CLUSTER_EXPIRES], TOKEN_LIFE);
-    const bool replaces = plan->given[CLUSTER_REPLACE] != NULL;
+    const char *life = cli_given_or(plan->given.expires, TOKEN_LIFE);
+    const bool replaces = plan->given.replace != NULL;
     bool has_last_replicas = false;
     char id[DFS_ID_TEXT_BYTES];
     enum dfs_status rc = status == DFS_OK ? DFS_OK : cli_fail("cluster token", status, why.text);
@@ -571,31 +516,11 @@ static enum dfs_status token(struct plan *plan)
 
 /* dfs cluster backup, verify, restore ------------------------------------------------------------------------------ */
 
-static const struct archive_verb {
-    const char *name;
-    enum dfs_status (*run)(const struct cli *cli, const struct backup_options *options);
-} archive_verbs[] = {{"backup", cluster_backup}, {"verify", cluster_verify}, {"restore", cluster_restore}};
-
-static enum dfs_status check_one_key(const struct plan *plan)
-{
-    static const int keys[] = {CLUSTER_PASSPHRASE_FILE, CLUSTER_RECIPIENT, CLUSTER_IDENTITY, CLUSTER_SECRETS};
-    const char *key = NULL;
-
-    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
-        if (plan->given[keys[i]] == NULL)
-            continue;
-        if (key != NULL)
-            return cli_bad_usage(plan->cli, "--%s cannot be combined with --%s", key, cluster_list[keys[i]].name);
-        key = cluster_list[keys[i]].name;
-    }
-    return DFS_OK;
-}
-
 /* A control host's own cluster comes before that of the profile. Close the cluster in any case. */
 static bool load_local(const struct plan *plan, struct local_cluster *ret_local)
 {
-    const bool is_named = plan->given[CLUSTER_CONFIG_DIR] != NULL || plan->given[CLUSTER_DATA_DIR] != NULL ||
-                          control_has(plan->config_dir, "auth.json");
+    const bool is_named =
+        plan->given.config_dir != NULL || plan->given.data_dir != NULL || control_has(plan->config_dir, "auth.json");
     char *profile = is_named ? dfs_path_join(plan->config_dir, "profile.json") : dfs_profile_path(plan->cli->profile);
     const bool is_found = local_load_owner(profile, ret_local);
 
@@ -603,103 +528,210 @@ static bool load_local(const struct plan *plan, struct local_cluster *ret_local)
     return is_found;
 }
 
-static enum dfs_status run_archive_verb(struct plan *plan, const struct archive_verb *verb)
+static enum dfs_status on_archive(struct plan *plan,
+                                  enum dfs_status (*run)(const struct cli *cli, const struct backup_options *options))
 {
-    enum dfs_status rc = check_one_key(plan);
-
-    if (rc == DFS_OK)
-        rc = cli_check_arguments(plan->cli, 2, 2, "argument FILE");
-    if (rc == DFS_OK && cli_is(plan->cli, "restore"))
-        rc = check_plan(plan);
-    if (rc != DFS_OK)
-        return rc;
-    char *data_dir = dfs_path_absolute(option_or(plan->given[CLUSTER_DATA_DIR], SERVICE_DATA_DIR));
     struct local_cluster local;
-    const struct backup_options options = {.archive = plan->cli->operands[1],
-                                           .local = load_local(plan, &local) ? &local : NULL,
+    const struct backup_options options = {.archive = plan->cli->operands[0],
+                                           .local = load_local(plan, &local) ? &local : nullptr,
                                            .config_dir = plan->config_dir,
-                                           .data_dir = data_dir,
+                                           .data_dir = plan->data_dir,
                                            .address = plan->address,
-                                           .passphrase_file = plan->given[CLUSTER_PASSPHRASE_FILE],
-                                           .recipient = plan->given[CLUSTER_RECIPIENT],
-                                           .identity = plan->given[CLUSTER_IDENTITY],
-                                           .keep = plan->given[CLUSTER_KEEP],
-                                           .every = plan->given[CLUSTER_EVERY],
-                                           .secrets = plan->given[CLUSTER_SECRETS],
-                                           .yes = plan->given[CLUSTER_YES] != NULL,
-                                           .lists = plan->given[CLUSTER_FILES] != NULL};
+                                           .passphrase_file = plan->given.passphrase_file,
+                                           .recipient = plan->given.recipient,
+                                           .identity = plan->given.identity,
+                                           .keep = plan->given.keep,
+                                           .every = plan->given.every,
+                                           .secrets = plan->given.secrets,
+                                           .yes = plan->given.yes,
+                                           .lists = plan->given.files};
+    const enum dfs_status status = run(plan->cli, &options);
 
-    rc = verb->run(plan->cli, &options);
     local_close(&local);
-    dfs_free(data_dir);
-    return rc;
+    return status;
 }
 
-static enum dfs_status scenario(const struct plan *plan)
-{
-    if (plan->cli->operands_count > 1)
-        return cli_bad_usage(plan->cli, "scenario prints to standard output; run: dfs cluster scenario > FILE");
-    return cli_cluster_scenario(plan->cli);
-}
+/* The command line ------------------------------------------------------------------------------------------------- */
 
-static enum dfs_status run(struct plan *plan, struct cli *cli, int argc, char **argv)
-{
-    const char *verb;
-    int at;
-    enum dfs_status rc;
+#define OPTION_ADDRESS \
+    CLI_TEXT(plan, given.address, "address", 0, "HOST[:PORT]", \
+             "the name at which others reach this host; default: its host " \
+             "name.\n" \
+             "The auth server listens on PORT (default: " DFS_PORT_AUTH "), the metadata server on PORT+1.\n" \
+             "With several control hosts, etcd and dfs-control use PORT-3 to PORT-1")
+#define OPTION_CONFIG_DIR \
+    CLI_TEXT(plan, given.config_dir, "config-dir", 0, "DIR", \
+             "directory for configuration files, keys and certificates; default: " SERVICE_CONFIG_DIR)
+#define OPTION_DATA_DIR \
+    CLI_TEXT(plan, given.data_dir, "data-dir", 0, "DIR", "directory for the servers' data; default: " SERVICE_DATA_DIR)
+#define OPTION_EXPIRES \
+    CLI_TEXT(plan, given.expires, "expires", 0, "TIME", \
+             "lifetime of the join token; default: " TOKEN_LIFE ", or 1h with --disk or --start")
+#define OPTION_OUT CLI_TEXT(plan, given.out, "out", 0, "DIR", "write the new server's files to this new directory")
+#define OPTION_PASSPHRASE_FILE \
+    CLI_TEXT(plan, given.passphrase_file, "passphrase-file", 0, "FILE", \
+             "read the passphrase from FILE; default: ask for it", .group = 1)
+#define OPTION_IDENTITY \
+    CLI_TEXT(plan, given.identity, "identity", 0, "FILE", "the private key of a recipient", .group = 1)
+#define OPTION_SECRETS \
+    CLI_TEXT(plan, given.secrets, "secrets", 0, "DIR", "for a file of dfs meta backup, the CA, secrets and auth/", \
+             .group = 1)
 
-    cli_options_init(cli, "cluster", cluster_list, sizeof cluster_list / sizeof cluster_list[0]);
-    while ((at = cli_options_next(cli, argc, argv)) >= 0) {
-        plan->given[at] = option_or(cli->options.value, "");
-        if ((at == CLUSTER_DISK || at == CLUSTER_FAST_DISK) &&
-            (rc = host_disks_add(&plan->disks, cli, cli->options.value, at == CLUSTER_FAST_DISK)) != DFS_OK)
-            return rc;
-    }
-    if (at == DFS_OPTIONS_BAD)
-        return DFS_BAD_USAGE;
-    rc = cli_check_arguments(cli, 1, 2, "subcommand");
-    if (rc != DFS_OK)
-        return rc;
+static const struct cli_option init_options[] = {
+    CLI_READ(plan, disks, struct host_disks, host_option_disk, "disk", 0, "DIR",
+             "an empty directory on a disk, for this host's blocks; can be repeated"),
+    CLI_READ(plan, disks, struct host_disks, host_option_fast_disk, "fast-disk", 0, "DIR",
+             "the same for a disk, usually an SSD, that is kept for the storage label fast"),
+    CLI_FLAG(plan, given.start, "start", 0, "enable and start the servers with systemd, and wait until they work"),
+    CLI_TEXT(plan, given.backup_recipient, "backup-recipient", 0, "KEY",
+             "take nightly backups for this age or SSH public key, or for all keys in this file"),
+    CLI_TEXT(plan, given.zone, "zone", 0, "ZONE", "with --disk: failure domain, such as a rack"),
+    CLI_TEXT(plan, given.host, "host", 0, "NAME", "with --disk: the physical machine, if other hosts share it"),
+    OPTION_ADDRESS,
+    OPTION_CONFIG_DIR,
+    OPTION_DATA_DIR,
+    CLI_TEXT(plan, given.ca, "ca", 0, "FILE",
+             "use your own CA certificate chain, with the root last; default: create a CA"),
+    CLI_TEXT(plan, given.ca_key, "ca-key", 0, "FILE", "the private key of the first certificate in --ca"),
+    CLI_RECOMMENDED(plan, given.recommended),
+    OPTION_EXPIRES,
+};
+
+static const struct cli_option token_options[] = {
+    OPTION_CONFIG_DIR,
+    OPTION_EXPIRES,
+    CLI_TEXT(plan, given.replace, "replace", 0, "NAME",
+             "for dfs node join --replace, as the existing data server NAME"),
+};
+
+static const struct cli_option backup_options[] = {
+    OPTION_CONFIG_DIR,
+    OPTION_PASSPHRASE_FILE,
+    CLI_TEXT(plan, given.recipient, "recipient", 0, "KEY",
+             "encrypt to this age or SSH public key, or to all keys in this file", .group = 1),
+    CLI_TEXT(plan, given.keep, "keep", 0, "N", "with DIR: delete all but this cluster's newest N archives"),
+    CLI_TEXT(plan, given.every, "every", 0, "DURATION",
+             "how often this backup runs, so that dfs status notices when it stops"),
+};
+
+static const struct cli_option verify_options[] = {
+    OPTION_CONFIG_DIR,
+    OPTION_PASSPHRASE_FILE,
+    OPTION_IDENTITY,
+    OPTION_SECRETS,
+    CLI_FLAG(plan, given.files, "files", 0, "list the files instead of a summary"),
+};
+
+static const struct cli_option restore_options[] = {
+    OPTION_ADDRESS,
+    OPTION_CONFIG_DIR,
+    OPTION_DATA_DIR,
+    OPTION_PASSPHRASE_FILE,
+    OPTION_IDENTITY,
+    OPTION_SECRETS,
+    CLI_FLAG(plan, given.yes, "yes", 0, "on a former control host, set its old files aside without asking"),
+};
+
+static const struct cli_option secret_options[] = {
+    OPTION_CONFIG_DIR,
+    CLI_TEXT(plan, given.lost, "lost", 0, "NUMBER", "mark secret NUMBER as lost, so that dfs-meta starts without it"),
+};
+
+static const struct cli_option metadata_options[] = {
+    OPTION_CONFIG_DIR,
+    OPTION_OUT,
+};
+
+static const struct cli_option auth_options[] = {
+    OPTION_ADDRESS,
+    OPTION_CONFIG_DIR,
+    OPTION_OUT,
+};
+
+static struct plan *with_defaults(const struct cli *cli, struct plan *plan)
+{
     plan->cli = cli;
-    plan->config_dir = option_or(plan->given[CLUSTER_CONFIG_DIR], SERVICE_CONFIG_DIR);
-    verb = cli->subcommand;
-    for (size_t i = 0; i < sizeof archive_verbs / sizeof archive_verbs[0]; i++)
-        if (strcmp(verb, archive_verbs[i].name) == 0)
-            return run_archive_verb(plan, &archive_verbs[i]);
-    if (strcmp(verb, "scenario") == 0)
-        return scenario(plan);
-    if (strcmp(verb, "metadata") == 0 || strcmp(verb, "auth") == 0) {
-        if (cli->operands_count != 2 || plan->given[CLUSTER_OUT] == NULL)
-            return cli_bad_usage(cli, "%s: requires the argument HOST and the option --out DIR", verb);
-        if (control_has_peers(plan->config_dir))
-            return cli_bad_usage(cli, "%s: this cluster has control hosts; add one with: dfs control token NAME", verb);
-        if (verb[0] == 'a') {
-            rc = check_plan(plan);
-            return rc != DFS_OK
-                       ? rc
-                       : cluster_auth(cli, plan->config_dir, cli->operands[1], plan->address, plan->given[CLUSTER_OUT]);
-        }
-        return cluster_metadata(cli, plan->config_dir, cli->operands[1], plan->given[CLUSTER_OUT]);
-    }
-    if (cli->operands_count > 1)
-        return cli_bad_usage(cli, "unexpected argument \"%s\"", dfs_quote_text(cli->operands[1]).text);
-    if (strcmp(verb, "init") == 0) {
-        plan->data_dir = dfs_path_absolute(option_or(plan->given[CLUSTER_DATA_DIR], SERVICE_DATA_DIR));
-        rc = init_host(plan);
-        dfs_free(plan->data_dir);
-        return rc;
-    }
-    if (strcmp(verb, "token") == 0)
-        return token(plan);
-    return cluster_secret(cli, plan->config_dir, plan->given[CLUSTER_LOST]);
+    plan->config_dir = cli_given_or(plan->given.config_dir, SERVICE_CONFIG_DIR);
+    plan->data_dir = dfs_path_absolute(cli_given_or(plan->given.data_dir, SERVICE_DATA_DIR));
+    return plan;
 }
 
-enum dfs_status cli_cluster(int argc, char **argv)
+static void close_plan(void *given)
 {
-    struct plan plan = {.port = 0};
-    struct cli cli;
-    const enum dfs_status rc = run(&plan, &cli, argc, argv);
+    struct plan *plan = given;
 
-    host_disks_close(&plan.disks);
-    return rc;
+    host_disks_close(&plan->disks);
+    dfs_free(plan->data_dir);
 }
+
+static enum dfs_status run_init(struct cli *cli, struct plan *plan)
+{
+    return init_host(with_defaults(cli, plan));
+}
+
+static enum dfs_status run_token(struct cli *cli, struct plan *plan)
+{
+    return token(with_defaults(cli, plan));
+}
+
+static enum dfs_status run_backup(struct cli *cli, struct plan *plan)
+{
+    return on_archive(with_defaults(cli, plan), cluster_backup);
+}
+
+static enum dfs_status run_verify(struct cli *cli, struct plan *plan)
+{
+    return on_archive(with_defaults(cli, plan), cluster_verify);
+}
+
+static enum dfs_status run_restore(struct cli *cli, struct plan *plan)
+{
+    const enum dfs_status status = check_plan(with_defaults(cli, plan));
+
+    return status == DFS_OK ? on_archive(plan, cluster_restore) : status;
+}
+
+static enum dfs_status run_secret(struct cli *cli, struct plan *plan)
+{
+    return cluster_secret(cli, with_defaults(cli, plan)->config_dir, plan->given.lost);
+}
+
+static enum dfs_status check_other_server(const struct plan *plan)
+{
+    if (plan->given.out == nullptr)
+        return cli_refuse_missing(plan->cli, "option --out DIR");
+    if (control_has_peers(plan->config_dir))
+        return cli_bad_usage(plan->cli, "this cluster has control hosts; add one with: dfs control token NAME");
+    return DFS_OK;
+}
+
+static enum dfs_status run_metadata(struct cli *cli, struct plan *plan)
+{
+    const enum dfs_status status = check_other_server(with_defaults(cli, plan));
+
+    if (status != DFS_OK)
+        return status;
+    return cluster_metadata(cli, plan->config_dir, cli->operands[0], plan->given.out);
+}
+
+static enum dfs_status run_auth(struct cli *cli, struct plan *plan)
+{
+    enum dfs_status status = check_other_server(with_defaults(cli, plan));
+
+    if (status == DFS_OK)
+        status = check_plan(plan);
+    if (status != DFS_OK)
+        return status;
+    return cluster_auth(cli, plan->config_dir, cli->operands[0], plan->address, plan->given.out);
+}
+
+CLI_COMMAND_WITH(cluster_init, run_init, plan, init_options, .close = close_plan);
+CLI_COMMAND_WITH(cluster_token, run_token, plan, token_options, .close = close_plan);
+CLI_COMMAND_WITH(cluster_backup, run_backup, plan, backup_options, .close = close_plan, .required = {"argument FILE"});
+CLI_COMMAND_WITH(cluster_verify, run_verify, plan, verify_options, .close = close_plan, .required = {"argument FILE"});
+CLI_COMMAND_WITH(cluster_restore, run_restore, plan, restore_options, .close = close_plan,
+                 .required = {"argument FILE"});
+CLI_COMMAND_WITH(cluster_secret, run_secret, plan, secret_options, .close = close_plan);
+CLI_COMMAND_WITH(cluster_metadata, run_metadata, plan, metadata_options, .close = close_plan,
+                 .required = {"argument HOST"});
+CLI_COMMAND_WITH(cluster_auth, run_auth, plan, auth_options, .close = close_plan, .required = {"argument HOST"});

@@ -22,50 +22,33 @@
 #define REMOVAL_NS (300 * DFS_SECONDS)
 #define POLL_US 500000
 
-enum {
-    OPTION_EXPIRES,
-    OPTION_WITNESS,
-    OPTION_TOKEN,
-    OPTION_TOKEN_FILE,
-    OPTION_ADDRESS,
-    OPTION_DATA_DIR,
-    OPTION_YES,
-    OPTION_FORCE,
-    OPTION_LOST,
-    OPTION_CONFIG_DIR,
-    OPTION_COUNT
-};
-
-static const struct dfs_option option_list[] = {
-    [OPTION_EXPIRES] = {"expires", 0, "TIME", "the token's lifetime, at most 24h; default: " TOKEN_LIFE},
-    [OPTION_WITNESS] = {"witness", 0, NULL, "the new host runs only etcd, and receives no secrets"},
-    [OPTION_TOKEN] = {"token", 0, "TOKEN", "the token, which dfs control token created on HOST"},
-    [OPTION_TOKEN_FILE] = {"token-file", 0, "FILE", "read the token from FILE; default: standard input"},
-    [OPTION_ADDRESS] = {"address", 0, "HOST[:PORT]",
-                        "where others reach this host; default: the address of its connection.\n"
-                        "It uses the ports from PORT-3 to PORT+1 (default PORT: " DFS_PORT_AUTH ")"},
-    [OPTION_DATA_DIR] = {"data-dir", 0, "DIR", "directory for the servers' data; default: " SERVICE_DATA_DIR},
-    [OPTION_YES] = {"yes", 0, NULL, "do not ask for confirmation"},
-    [OPTION_FORCE] = {"force", 0, NULL, "continue even if this host's metadata or accounts are damaged or outdated"},
-    [OPTION_LOST] = {"lost", 0, "NAME", "do not wait for this data server (name or ID); can be repeated"},
-    [OPTION_CONFIG_DIR] = {"config-dir", 0, "DIR", "this host's configuration directory; default: " SERVICE_CONFIG_DIR},
-    CLI_OPTIONS,
+/* The options; nullptr: not given. */
+struct given {
+    const char *expires;
+    bool witness;
+    const char *token;
+    const char *token_file;
+    const char *address;
+    const char *data_dir;
+    bool yes;
+    bool force;
+    const char *config_dir;
 };
 
 struct command {
-    struct cli cli;
-    const char *given[OPTION_COUNT];
+    struct cli *cli;
+    struct given given;
     json_t *lost; /* all values of --lost */
     const char *directory;
-    char **arguments; /* after the subcommand */
-    int count;
     struct control_local local;
     struct dfs_why why;
 };
 
-static const char *option_or(const struct command *command, int option, const char *otherwise)
+static void begin(struct cli *cli, struct command *command)
 {
-    return command->given[option] != NULL ? command->given[option] : otherwise;
+    command->cli = cli;
+    command->directory = cli_given_or(command->given.config_dir, SERVICE_CONFIG_DIR);
+    (void)signal(SIGPIPE, SIG_IGN);
 }
 
 static enum dfs_status refuse(struct command *command, enum dfs_status status, const char *reason)
@@ -128,19 +111,18 @@ static enum dfs_status ask_agent(struct command *command, json_t *take_request, 
     return status;
 }
 
-/* Returns -1, or the exit code. */
 static enum dfs_status check_names(const struct command *command)
 {
-    for (int i = 0; i < command->count; i++) {
-        const char *name = command->arguments[i];
+    for (int i = 0; i < command->cli->operands_count; i++) {
+        const char *name = command->cli->operands[i];
 
         if (!control_name_is_valid(name))
             return cli_bad_usage(
-                &command->cli, "invalid host name \"%s\": use up to %d letters, digits, dots, hyphens and underscores",
+                command->cli, "invalid host name \"%s\": use up to %d letters, digits, dots, hyphens and underscores",
                 dfs_quote_text(name).text, DFS_SERVER_NAME_BYTES_MAX);
         for (int j = 0; j < i; j++)
-            if (strcmp(name, command->arguments[j]) == 0)
-                return cli_bad_usage(&command->cli, "%s is listed twice", name);
+            if (strcmp(name, command->cli->operands[j]) == 0)
+                return cli_bad_usage(command->cli, "%s is listed twice", name);
     }
     return DFS_OK;
 }
@@ -166,20 +148,21 @@ static enum dfs_status request_tokens(struct command *command, int64_t life_s, j
         return status;
     json_t *names = json_array();
 
-    for (int i = 0; i < command->count; i++)
-        (void)json_array_append_new(names, json_string(command->arguments[i]));
+    for (int i = 0; i < command->cli->operands_count; i++)
+        (void)json_array_append_new(names, json_string(command->cli->operands[i]));
     status = ask_agent(command,
                        json_pack("{s:s, s:o, s:I, s:b}", "verb", "token", "names", names, "life_s", (json_int_t)life_s,
-                                 "witness", command->given[OPTION_WITNESS] != NULL),
+                                 "witness", command->given.witness),
                        ret_tokens);
     if (status != DFS_OK && is_first)
         control_remove(command->directory, CONTROL_HOST_FILE);
     return status;
 }
 
-static enum dfs_status run_token(struct command *command)
+static enum dfs_status run_token(struct cli *cli, struct command *command)
 {
-    const char *life = option_or(command, OPTION_EXPIRES, TOKEN_LIFE);
+    begin(cli, command);
+    const char *life = cli_given_or(command->given.expires, TOKEN_LIFE);
     char fingerprint[FINGERPRINT_TEXT_BYTES];
     json_t *tokens = NULL;
     int64_t life_ns;
@@ -188,11 +171,11 @@ static enum dfs_status run_token(struct command *command)
     if (rc != DFS_OK)
         return rc;
     if (dfs_duration_parse(life, &life_ns, &command->why) != DFS_OK)
-        return cli_bad_usage(&command->cli, "--expires: %s", command->why.text);
+        return cli_bad_usage(command->cli, "--expires: %s", command->why.text);
     const int64_t life_s = life_ns / (int64_t)DFS_SECONDS;
 
     if (life_s < 1 || life_s > TOKEN_LIFE_MAX_S)
-        return cli_bad_usage(&command->cli, "--expires must be from 1s to 24h");
+        return cli_bad_usage(command->cli, "--expires must be from 1s to 24h");
     enum dfs_status status = open_local(command);
 
     if (status == DFS_OK)
@@ -201,45 +184,46 @@ static enum dfs_status run_token(struct command *command)
         status = request_tokens(command, life_s, &tokens);
     if (status != DFS_OK)
         return cli_fail("control token", status, command->why.text);
-    for (int i = 0; i < command->count; i++) {
-        const char *name = command->arguments[i];
+    for (int i = 0; i < command->cli->operands_count; i++) {
+        const char *name = command->cli->operands[i];
 
         (void)json_object_set_new(tokens, name, json_sprintf("%s.%s", control_text(tokens, name), fingerprint));
-        if (!command->cli.json)
+        if (!command->cli->json)
             (void)printf("%s  %s\n", name, control_text(tokens, name));
     }
-    if (command->cli.json)
+    if (command->cli->json)
         cli_print_json(json_incref(tokens));
     else if (isatty(STDOUT_FILENO))
         (void)printf("\nKeep tokens secret. Each works once, within %s. On the new host, run: dfs control join %s%s\n",
-                     life, command->local.name, command->given[OPTION_WITNESS] != NULL ? " --witness" : "");
+                     life, command->local.name, command->given.witness ? " --witness" : "");
     json_decref(tokens);
     return DFS_OK;
 }
 
 /* dfs control join ------------------------------------------------------------------------------------------------- */
 
-static enum dfs_status run_join(struct command *command)
+static enum dfs_status run_join(struct cli *cli, struct command *command)
 {
-    const char *file = command->given[OPTION_TOKEN_FILE];
+    begin(cli, command);
+    const char *file = command->given.token_file;
     char line[DFS_PASSWORD_BYTES_MAX + 1] = "";
-    struct control_join_options options = {.host = command->arguments[0],
-                                           .token = command->given[OPTION_TOKEN],
-                                           .address = command->given[OPTION_ADDRESS],
+    struct control_join_options options = {.host = command->cli->operands[0],
+                                           .token = command->given.token,
+                                           .address = command->given.address,
                                            .config_dir = command->directory,
-                                           .data_dir = option_or(command, OPTION_DATA_DIR, SERVICE_DATA_DIR),
-                                           .is_witness = command->given[OPTION_WITNESS] != NULL};
+                                           .data_dir = cli_given_or(command->given.data_dir, SERVICE_DATA_DIR),
+                                           .is_witness = command->given.witness};
 
     if (options.token != NULL && file != NULL)
-        return cli_bad_usage(&command->cli, "--token and --token-file cannot be combined");
+        return cli_bad_usage(command->cli, "--token and --token-file cannot be combined");
     if (options.token == NULL) {
         if (dfs_password_read(file, "token: ", false, line, &command->why) != DFS_OK)
-            return file != NULL ? cli_bad_usage(&command->cli, "--token-file: %s", command->why.text)
-                                : cli_bad_usage(&command->cli, "missing token; use --token or --token-file");
+            return file != NULL ? cli_bad_usage(command->cli, "--token-file: %s", command->why.text)
+                                : cli_bad_usage(command->cli, "missing token; use --token or --token-file");
         /* A line from dfs control token begins with the host's name. */
         options.token = strrchr(line, ' ') != NULL ? strrchr(line, ' ') + 1 : line;
     }
-    const enum dfs_status rc = control_join(&command->cli, &options);
+    const enum dfs_status rc = control_join(command->cli, &options);
 
     dfs_wipe(line, sizeof line);
     return rc;
@@ -267,7 +251,7 @@ static enum dfs_status list_as_client(const struct command *command, struct cont
 {
     static const struct dfs_m_hosts message;
     struct cli_session session;
-    enum dfs_status rc = cli_session_open(&session, &command->cli, true, "control list");
+    enum dfs_status rc = cli_session_open(&session, command->cli, true, "control list");
 
     if (rc != DFS_OK)
         return rc;
@@ -361,7 +345,7 @@ static void print_list(const struct command *command, const struct control_hosts
         if (strlen(hosts->at[i].name) > width)
             width = strlen(hosts->at[i].name);
     }
-    if (command->cli.json) {
+    if (command->cli->json) {
         cli_print_json(json_pack("{s:s, s:o}", "journal", hosts->is_shared ? "etcd" : "local", "hosts", rows));
         return;
     }
@@ -378,13 +362,14 @@ static void print_list(const struct command *command, const struct control_hosts
     json_decref(rows);
 }
 
-static enum dfs_status run_list(struct command *command)
+static enum dfs_status run_list(struct cli *cli, struct command *command)
 {
+    begin(cli, command);
     struct control_hosts hosts = {0};
     json_t *reply = NULL;
     enum dfs_status rc = DFS_OK;
 
-    if (command->cli.profile != NULL || !control_has(command->directory, "meta.json")) {
+    if (command->cli->profile != NULL || !control_has(command->directory, "meta.json")) {
         rc = list_as_client(command, &hosts);
     } else if (control_has_external_etcd(command->directory)) {
         hosts.is_shared = true;
@@ -429,12 +414,12 @@ static enum dfs_status await_removal(struct command *command, struct control_hos
     while (dfs_real_mono() < until) {
         json_t *reply = NULL;
         const enum dfs_status status = list_from_agent(command, ret_hosts, &reply);
-        const char *phase = status == DFS_OK ? removal_phase(ret_hosts, reply, command->arguments[0]) : NULL;
+        const char *phase = status == DFS_OK ? removal_phase(ret_hosts, reply, command->cli->operands[0]) : NULL;
 
         json_decref(reply);
         if (phase == NULL)
             return status;
-        if (strcmp(phase, shown) != 0 && !command->cli.json)
+        if (strcmp(phase, shown) != 0 && !command->cli->json)
             (void)fprintf(stderr, "%s...\n", phase);
         shown = phase;
         (void)usleep(POLL_US);
@@ -463,11 +448,11 @@ static void print_removal(const struct command *command, const struct control_ho
     const int primary = control_find_flag(hosts, DFS_HOST_PRIMARY);
     json_t *known = was_witness ? json_pack("[s]", "its own key for etcd") : secrets_known(command);
 
-    if (command->cli.json) {
-        cli_print_json(json_pack("{s:s, s:o}", "removed", command->arguments[0], "secrets", known));
+    if (command->cli->json) {
+        cli_print_json(json_pack("{s:s, s:o}", "removed", command->cli->operands[0], "secrets", known));
         return;
     }
-    (void)printf("%s was removed, and its identity is revoked. It knew:\n", command->arguments[0]);
+    (void)printf("%s was removed, and its identity is revoked. It knew:\n", command->cli->operands[0]);
     for (size_t i = 0; i < json_array_size(known); i++)
         (void)printf("  %s\n", json_string_value(json_array_get(known, i)));
     (void)printf("Erase its disk. If someone else may have read it, see \"After a leak\" in SECURITY.md.\n");
@@ -477,9 +462,10 @@ static void print_removal(const struct command *command, const struct control_ho
     json_decref(known);
 }
 
-static enum dfs_status run_remove(struct command *command)
+static enum dfs_status run_remove(struct cli *cli, struct command *command)
 {
-    const char *name = command->arguments[0];
+    begin(cli, command);
+    const char *name = command->cli->operands[0];
     struct control_hosts hosts = {0};
     json_t *reply = NULL;
     const enum dfs_status rc = check_names(command);
@@ -497,7 +483,7 @@ static enum dfs_status run_remove(struct command *command)
     if (status == DFS_OK && json_is_true(json_object_get(reply, "loses_accounts")))
         (void)fprintf(stderr, "dfs: warning: no running host has the latest account changes; repeat all recent "
                               "removals, logouts and password changes\n");
-    if (is_cancelled && command->cli.json)
+    if (is_cancelled && command->cli->json)
         cli_print_json(json_pack("{s:s}", "cancelled", name));
     else if (is_cancelled)
         (void)printf("%s had not joined yet. Its token is cancelled.\n", name);
@@ -507,69 +493,89 @@ static enum dfs_status run_remove(struct command *command)
     return status == DFS_OK ? DFS_OK : cli_fail("control remove", status, command->why.text);
 }
 
-static enum dfs_status run_recover(struct command *command)
+static enum dfs_status run_recover(struct cli *cli, struct command *command)
 {
-    const struct control_recover_options options = {.is_confirmed = command->given[OPTION_YES] != NULL,
-                                                    .accepts_loss = command->given[OPTION_FORCE] != NULL,
-                                                    .lost = command->lost};
+    begin(cli, command);
+    const struct control_recover_options options = {
+        .is_confirmed = command->given.yes, .accepts_loss = command->given.force, .lost = command->lost};
 
-    if (options.accepts_loss && command->given[OPTION_LOST] != NULL)
-        return cli_bad_usage(&command->cli, "--lost and --force cannot be combined: --force waits for no data server");
+    if (options.accepts_loss && command->lost != nullptr)
+        return cli_bad_usage(command->cli, "--lost and --force cannot be combined: --force waits for no data server");
     for (size_t i = 0; i < json_array_size(command->lost); i++) {
         const char *name = json_string_value(json_array_get(command->lost, i));
 
         if (name[0] == '\0' || strlen(name) > DFS_SERVER_NAME_BYTES_MAX || strpbrk(name, "/,") != NULL)
-            return cli_bad_usage(&command->cli, "--lost takes one data server's name or ID, as dfs status shows it");
+            return cli_bad_usage(command->cli, "--lost takes one data server's name or ID, as dfs status shows it");
     }
     const enum dfs_status status = open_local(command);
 
-    return status == DFS_OK ? control_recover(&command->cli, &command->local, &options)
+    return status == DFS_OK ? control_recover(command->cli, &command->local, &options)
                             : cli_fail("control recover", status, command->why.text);
 }
 
-static enum dfs_status run(struct command *command, int argc, char **argv)
+/* The command line ------------------------------------------------------------------------------------------------- */
+
+static enum dfs_status read_lost(struct cli *cli, const struct cli_option *, const char *value, void *field)
 {
-    static const struct {
-        enum dfs_status (*run)(struct command *);
-        int least;
-        int most;
-        const char *argument;
-    } verbs[] = {
-        {run_token, 1, DFS_METADATA_MAX - 1, "argument NAME (of the new host)"},
-        {run_join, 1, 1, "argument HOST (on which the token was created)"},
-        {run_list, 0, 0, ""},
-        {run_remove, 1, 1, "argument NAME"},
-        {run_recover, 0, 0, ""},
-    };
-    struct cli *cli = &command->cli;
-    int at;
+    json_t **names = field;
 
-    cli_options_init(cli, "control", option_list, sizeof option_list / sizeof option_list[0]);
-    while ((at = cli_options_next(cli, argc, argv)) >= 0) {
-        command->given[at] = option_list[at].value != NULL ? cli->options.value : "";
-        if (at == OPTION_LOST && json_array_append_new(command->lost, json_string(cli->options.value)) != 0)
-            return cli_bad_usage(cli, "--lost: the name is not valid UTF-8");
-    }
-    if (at == DFS_OPTIONS_BAD)
-        return DFS_BAD_USAGE;
-    const int verb = dfs_words_find("token|join|list|remove|recover", cli->subcommand);
-
-    DFS_ASSERT(verb >= 0);
-    const enum dfs_status rc =
-        cli_check_arguments(cli, 1 + verbs[verb].least, 1 + verbs[verb].most, verbs[verb].argument);
-
-    command->directory = option_or(command, OPTION_CONFIG_DIR, SERVICE_CONFIG_DIR);
-    command->arguments = cli->operands + 1;
-    command->count = cli->operands_count - 1;
-    (void)signal(SIGPIPE, SIG_IGN);
-    return rc != DFS_OK ? rc : verbs[verb].run(command);
+    if (*names == nullptr)
+        *names = json_array();
+    if (json_array_append_new(*names, json_string(value)) != 0)
+        return cli_bad_usage(cli, "--lost: the name is not valid UTF-8");
+    return DFS_OK;
 }
 
-enum dfs_status cli_control(int argc, char **argv)
+static void close_lost(void *given)
 {
-    struct command command = {.lost = json_array()};
-    const enum dfs_status rc = run(&command, argc, argv);
-
-    json_decref(command.lost);
-    return rc;
+    json_decref(((struct command *)given)->lost);
 }
+
+#define OPTION_WITNESS \
+    CLI_FLAG(command, given.witness, "witness", 0, "the new host runs only etcd, and receives no secrets")
+#define OPTION_CONFIG_DIR \
+    CLI_TEXT(command, given.config_dir, "config-dir", 0, "DIR", \
+             "this host's configuration directory; default: " SERVICE_CONFIG_DIR)
+
+static const struct cli_option token_options[] = {
+    CLI_TEXT(command, given.expires, "expires", 0, "TIME", "the token's lifetime, at most 24h; default: " TOKEN_LIFE),
+    OPTION_WITNESS,
+    OPTION_CONFIG_DIR,
+};
+
+static const struct cli_option join_options[] = {
+    OPTION_WITNESS,
+    CLI_TEXT(command, given.token, "token", 0, "TOKEN", "the token, which dfs control token created on HOST"),
+    CLI_TEXT(command, given.token_file, "token-file", 0, "FILE", "read the token from FILE; default: standard input"),
+    CLI_TEXT(command, given.address, "address", 0, "HOST[:PORT]",
+             "where others reach this host; default: the address of its connection.\n"
+             "It uses the ports from PORT-3 to PORT+1 (default PORT: " DFS_PORT_AUTH ")"),
+    CLI_TEXT(command, given.data_dir, "data-dir", 0, "DIR",
+             "directory for the servers' data; default: " SERVICE_DATA_DIR),
+    OPTION_CONFIG_DIR,
+};
+
+static const struct cli_option list_options[] = {
+    OPTION_CONFIG_DIR,
+};
+
+static const struct cli_option remove_options[] = {
+    OPTION_CONFIG_DIR,
+};
+
+static const struct cli_option recover_options[] = {
+    CLI_FLAG(command, given.yes, "yes", 0, "do not ask for confirmation"),
+    CLI_FLAG(command, given.force, "force", 0,
+             "continue even if this host's metadata or accounts are damaged or outdated"),
+    CLI_READ(command, lost, json_t *, read_lost, "lost", 0, "NAME",
+             "do not wait for this data server (name or ID); can be repeated"),
+    OPTION_CONFIG_DIR,
+};
+
+CLI_COMMAND_WITH(control_token, run_token, command, token_options, .required = {"argument NAME (of the new host)"},
+                 .optional = DFS_METADATA_MAX - 2);
+CLI_COMMAND_WITH(control_join, run_join, command, join_options,
+                 .required = {"argument HOST (on which the token was created)"});
+CLI_COMMAND_WITH(control_list, run_list, command, list_options);
+CLI_COMMAND_WITH(control_remove, run_remove, command, remove_options, .required = {"argument NAME"});
+CLI_COMMAND_WITH(control_recover, run_recover, command, recover_options, .close = close_lost);

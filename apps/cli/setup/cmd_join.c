@@ -29,48 +29,24 @@
 
 #define PEM_FILE_BYTES_MAX (256 * 1024)
 
-enum {
-    JOIN_TOKEN,
-    JOIN_DISK,
-    JOIN_REPLACE,
-    JOIN_NAME,
-    JOIN_FAST,
-    JOIN_ZONE,
-    JOIN_HOST,
-    JOIN_ADDRESS,
-    JOIN_PORT,
-    JOIN_METADATA,
-    JOIN_CONFIG_DIR,
-    JOIN_OPTIONS
-};
-
-static const struct dfs_option join_list[] = {
-    [JOIN_TOKEN] = {"token", 0, "TOKEN", "the join token, from dfs cluster init or dfs cluster token"},
-    [JOIN_DISK] = {"disk", 0, "DIR", "a directory on the disk, for the exclusive use of dfs-data"},
-    [JOIN_REPLACE] = {"replace", 0, NULL,
-                      "become the server for which the token was created, by dfs cluster token --replace NAME;\n"
-                      "DIR is that server's disk with its blocks, or a new disk"},
-    [JOIN_NAME] = {"name", 0, "NAME",
-                   "name of the server and its configuration file; default: derived from the host name and DIR"},
-    [JOIN_FAST] = {"fast", 0, NULL, "keep this disk, usually an SSD, for the directories with the storage label fast"},
-    [JOIN_ZONE] = {"zone", 0, "ZONE", "failure domain, such as a rack"},
-    [JOIN_HOST] = {"host", 0, "NAME",
-                   "name of this physical machine (replicas are spread across machines); default: its IP address"},
-    [JOIN_ADDRESS] =
-        {"address", 0, "HOST",
-         "the address at which clients reach this host; default: the local address of its connection to the cluster"},
-    [JOIN_PORT] = {"port", 0, "PORT",
-                   "port to listen on; default: " DFS_PORT_DATA ", or the next one that no server of this host needs"},
-    [JOIN_METADATA] = {"metadata", 0, "HOST:PORT[,...]",
-                       "addresses of the metadata servers; default: the auth servers' hosts, on the next higher port"},
-    [JOIN_CONFIG_DIR] = {"config-dir", 0, "DIR",
-                         "directory for the configuration and certificate; default: " SERVICE_CONFIG_DIR},
-    CLI_OPTIONS,
+/* The options; nullptr: not given. */
+struct given {
+    const char *token;
+    const char *disk;
+    bool replace;
+    const char *name;
+    bool fast;
+    const char *zone;
+    const char *host;
+    const char *address;
+    const char *port;
+    const char *metadata;
+    const char *config_dir;
 };
 
 struct join {
     const struct cli *cli;
-    const char *given[JOIN_OPTIONS];
+    struct given given;
     const char *config_dir;
     char *disk;
     char *name;
@@ -188,17 +164,26 @@ static enum dfs_status get_certificate(struct join *join, struct dfs_why *ret_wh
 /* A server that is replaced on its own host keeps its configuration, except for what the options change. */
 static void keep_settings(const struct join *join, json_t *old, json_t *config)
 {
-    static const struct {
+    const struct given *given = &join->given;
+    const bool has_port = given->port != nullptr;
+    const bool moves = has_port || given->address != nullptr;
+    const struct {
         const char *key;
-        int option;
-    } changes[] = {{"listen", JOIN_PORT},    {"http", JOIN_PORT},         {"advertise", JOIN_PORT},
-                   {"listen", JOIN_ADDRESS}, {"advertise", JOIN_ADDRESS}, {"metadata", JOIN_METADATA},
-                   {"zone", JOIN_ZONE},      {"fast", JOIN_FAST},         {"host", JOIN_HOST},
-                   {"name", JOIN_NAME},      {"data_dir", JOIN_DISK},     {"certificate", JOIN_TOKEN},
-                   {"key", JOIN_TOKEN}};
+        bool is_given;
+    } changes[] = {{"listen", moves},
+                   {"http", has_port},
+                   {"advertise", moves},
+                   {"metadata", given->metadata != nullptr},
+                   {"zone", given->zone != nullptr},
+                   {"fast", given->fast},
+                   {"host", given->host != nullptr},
+                   {"name", given->name != nullptr},
+                   {"data_dir", true},
+                   {"certificate", true},
+                   {"key", true}};
 
     for (size_t i = 0; i < sizeof changes / sizeof changes[0]; i++) {
-        if (join->given[changes[i].option] == NULL)
+        if (!changes[i].is_given)
             continue;
         if (json_object_get(config, changes[i].key) == NULL)
             (void)json_object_del(old, changes[i].key);
@@ -223,10 +208,10 @@ static enum dfs_status write_config(const struct join *join, json_t *old, struct
                    making_wildcard(join->advertise[0] != '\0' ? join->advertise : join->auth), join->port);
     (void)snprintf(http, sizeof http, "127.0.0.1:%u", join->port + NEIGHBORS_HTTP_STEP);
     /* Without "advertise", the server follows its host's address. */
-    config = json_pack("{s:s, s:s, s:s*, s:s, s:s, s:s, s:s+, s:s+, s:s}", "listen", listen, "http", http, "advertise",
-                       join->given[JOIN_ADDRESS] != NULL ? join->advertise : NULL, "auth", join->auth, "metadata",
-                       join->metadata, "ca", "ca.pem", "certificate", join->name, ".pem", "key", join->name, ".pem",
-                       "data_dir", join->disk);
+    config =
+        json_pack("{s:s, s:s, s:s*, s:s, s:s, s:s, s:s+, s:s+, s:s}", "listen", listen, "http", http, "advertise",
+                  join->given.address != NULL ? join->advertise : NULL, "auth", join->auth, "metadata", join->metadata,
+                  "ca", "ca.pem", "certificate", join->name, ".pem", "key", join->name, ".pem", "data_dir", join->disk);
     /* The first server of a host is called by the host's name, which is the default. */
     if (join->server_name != NULL) {
         (void)json_object_set_new(config, "name", json_string(join->server_name));
@@ -238,12 +223,12 @@ static enum dfs_status write_config(const struct join *join, json_t *old, struct
         (void)snprintf(name, sizeof name, "%s-%.*s", own, DFS_SERVER_NAME_BYTES_MAX / 2 - 1, join->name);
         (void)json_object_set_new(config, "name", json_string(name));
     }
-    if (join->given[JOIN_FAST] != NULL)
+    if (join->given.fast)
         (void)json_object_set_new(config, "fast", json_true());
-    if (join->given[JOIN_ZONE] != NULL)
-        (void)json_object_set_new(config, "zone", json_string(join->given[JOIN_ZONE]));
-    if (join->given[JOIN_HOST] != NULL)
-        (void)json_object_set_new(config, "host", json_string(join->given[JOIN_HOST]));
+    if (join->given.zone != NULL)
+        (void)json_object_set_new(config, "zone", json_string(join->given.zone));
+    if (join->given.host != NULL)
+        (void)json_object_set_new(config, "host", json_string(join->given.host));
     if (old != NULL)
         keep_settings(join, old, config);
     return making_json(join->config_dir, join->name, old != NULL ? ".json" : NODE_JOIN_UNFINISHED, config, ret_why);
@@ -273,7 +258,7 @@ static void say(const struct join *join, const char *what)
                      join->advertise);
 }
 
-/* The disk has its store. Returns the exit code. */
+/* The disk has its store. */
 static enum dfs_status finish_config(const struct join *join)
 {
     char *file = file_of(join, NODE_JOIN_UNFINISHED);
@@ -337,10 +322,10 @@ static bool configures_replaced(const struct join *join, const char *file)
     return is_same;
 }
 
-/* Checks that nothing of another server would be overwritten. Returns -1 to go on, otherwise the exit code. */
+/* Checks that nothing of another server would be overwritten. */
 static enum dfs_status check_owners(const struct join *join, const char *config, bool has_store)
 {
-    const bool replaces = join->given[JOIN_REPLACE] != NULL;
+    const bool replaces = join->given.replace;
     const bool is_configured = dfs_file_exists(config);
     char id[DFS_ID_TEXT_BYTES] = "NAME";
     struct dfs_id owner;
@@ -367,7 +352,7 @@ static bool replaces_last_replicas(const struct join *join)
 {
     const char *end = strrchr(join->token.name, '-');
 
-    return join->given[JOIN_REPLACE] != NULL && end != NULL && strcmp(end, JOIN_TOKEN_LAST_REPLICAS) == 0;
+    return join->given.replace && end != NULL && strcmp(end, JOIN_TOKEN_LAST_REPLICAS) == 0;
 }
 
 static enum dfs_status add(struct join *join, json_t *old, bool has_store)
@@ -380,7 +365,7 @@ static enum dfs_status add(struct join *join, json_t *old, bool has_store)
         status = service_become(directories, &why);
     if (status == DFS_OK && !has_store)
         status = check_writable(join->disk, &why);
-    if (old != NULL && join->given[JOIN_PORT] == NULL && join->given[JOIN_ADDRESS] == NULL)
+    if (old != NULL && join->given.port == NULL && join->given.address == NULL)
         (void)snprintf(join->advertise, sizeof join->advertise, "%s", cli_text_of(old, "advertise"));
     if (status == DFS_OK)
         status = get_certificate(join, &why);
@@ -394,9 +379,9 @@ static enum dfs_status add(struct join *join, json_t *old, bool has_store)
         (void)fprintf(stderr, "dfs: warning: the old disk may hold the last replicas of some blocks; keep it until "
                               "dfs fsck finds no lost files, or adopt it by repeating this command with it\n");
     if (rc == DFS_OK)
-        say(join, join->given[JOIN_REPLACE] == NULL ? "has been added to the cluster"
-                  : has_store                       ? "has been adopted with its blocks"
-                                                    : "has a new, empty disk");
+        say(join, !join->given.replace ? "has been added to the cluster"
+                  : has_store          ? "has been adopted with its blocks"
+                                       : "has a new, empty disk");
     return rc;
 }
 
@@ -407,9 +392,9 @@ static enum dfs_status run(struct join *join)
     char *marker = dfs_path_join(join->disk, "marker");
     const bool has_store = dfs_file_exists(marker);
     json_t *old = dfs_json_file_load(config, NULL);
-    enum dfs_status rc = has_store && old == NULL && join->given[JOIN_REPLACE] == NULL ? finish_config(join) : DFS_OK;
+    enum dfs_status rc = has_store && old == NULL && !join->given.replace ? finish_config(join) : DFS_OK;
 
-    const bool is_complete = join->given[JOIN_REPLACE] == NULL && has_store && dfs_file_exists(config);
+    const bool is_complete = !join->given.replace && has_store && dfs_file_exists(config);
 
     if (rc == DFS_OK && is_complete)
         say(join, "is already a data server");
@@ -427,7 +412,7 @@ static enum dfs_status run(struct join *join)
 static unsigned default_port(const struct join *join)
 {
     char *file = file_of(join, ".json");
-    json_t *old = join->given[JOIN_REPLACE] != NULL ? dfs_json_file_load(file, NULL) : NULL;
+    json_t *old = join->given.replace ? dfs_json_file_load(file, NULL) : NULL;
     const unsigned port = neighbors_port_of(old, "listen");
 
     json_decref(old);
@@ -440,27 +425,25 @@ bool node_join_name_is_free(const char *name)
     return name[0] != '\0' && dfs_words_find("auth|meta|ca|restored", name) < 0;
 }
 
-/* These return -1 to continue, otherwise the exit code. */
-
 static enum dfs_status take_token(struct join *join)
 {
     const struct cli *cli = join->cli;
     struct dfs_why why;
 
-    if (join->given[JOIN_TOKEN] == NULL)
+    if (join->given.token == NULL)
         return cli_bad_usage(
             cli, "missing option --token; create a join token on the auth server's host with: dfs cluster token");
-    if (join->given[JOIN_DISK] == NULL)
+    if (join->given.disk == NULL)
         return cli_bad_usage(cli, "missing option --disk (the directory in which to store blocks)");
-    if (join_token_parse(join->given[JOIN_TOKEN], &join->token, &why) != DFS_OK)
+    if (join_token_parse(join->given.token, &join->token, &why) != DFS_OK)
         return cli_bad_usage(cli, "--token: %s", why.text);
     if (strncmp(join->token.name, CONTROL_TOKEN_PREFIX, strlen(CONTROL_TOKEN_PREFIX)) == 0)
         return cli_bad_usage(
             cli, "--token: this token is for a control host; create one for data servers with: dfs cluster token");
     if (strncmp(join->token.name, HOST_TOKEN_PREFIX, strlen(HOST_TOKEN_PREFIX)) == 0)
         return cli_bad_usage(cli, "--token: this token is for a whole host; use it with dfs join");
-    if (dfs_auth_token_replaces(dfs_text_of(join->token.name), &join->replaced) != (join->given[JOIN_REPLACE] != NULL))
-        return cli_bad_usage(cli, join->given[JOIN_REPLACE] != NULL
+    if (dfs_auth_token_replaces(dfs_text_of(join->token.name), &join->replaced) != (join->given.replace))
+        return cli_bad_usage(cli, join->given.replace
                                       ? "--replace requires a token for that server: dfs cluster token --replace NAME"
                                       : "--token: this token replaces an existing data server; add --replace");
     return DFS_OK;
@@ -469,7 +452,7 @@ static enum dfs_status take_token(struct join *join)
 static enum dfs_status take(struct join *join, const char *cluster)
 {
     const struct cli *cli = join->cli;
-    const char *metadata = join->given[JOIN_METADATA];
+    const char *metadata = join->given.metadata;
     struct dfs_address_list list;
     struct dfs_why why;
 
@@ -480,18 +463,16 @@ static enum dfs_status take(struct join *join, const char *cluster)
         return cli_bad_usage(cli, "--metadata: %s", why.text);
     if (metadata != NULL)
         (void)snprintf(join->metadata, sizeof join->metadata, "%s", metadata);
-    join->disk = dfs_path_absolute(join->given[JOIN_DISK]);
-    join->name = dfs_path_base(join->given[JOIN_NAME] != NULL ? join->given[JOIN_NAME] : join->disk);
-    if (!node_join_name_is_free(join->name) ||
-        (join->given[JOIN_NAME] != NULL && strchr(join->given[JOIN_NAME], '/') != NULL))
+    join->disk = dfs_path_absolute(join->given.disk);
+    join->name = dfs_path_base(join->given.name != NULL ? join->given.name : join->disk);
+    if (!node_join_name_is_free(join->name) || (join->given.name != NULL && strchr(join->given.name, '/') != NULL))
         return cli_bad_usage(cli, "invalid data server name \"%s\"; use another --name",
                              dfs_quote_text(join->name).text);
-    join->port =
-        join->given[JOIN_PORT] != NULL ? (unsigned)strtoul(join->given[JOIN_PORT], NULL, 10) : default_port(join);
+    join->port = join->given.port != NULL ? (unsigned)strtoul(join->given.port, NULL, 10) : default_port(join);
     if (join->port == 0 || join->port + NEIGHBORS_HTTP_STEP > UINT16_MAX)
         return cli_bad_usage(cli, "--port must be a number from 1 to %d", UINT16_MAX - NEIGHBORS_HTTP_STEP);
-    if (join->given[JOIN_ADDRESS] != NULL) {
-        (void)snprintf(join->advertise, sizeof join->advertise, "%.200s:%u", join->given[JOIN_ADDRESS], join->port);
+    if (join->given.address != NULL) {
+        (void)snprintf(join->advertise, sizeof join->advertise, "%.200s:%u", join->given.address, join->port);
         if (dfs_address_check(join->advertise, &why) != DFS_OK)
             return cli_bad_usage(cli, "--address: %s", why.text);
     }
@@ -515,41 +496,57 @@ enum dfs_status node_join(const struct cli *cli, const struct node_join_options 
                         .config_dir = options->config_dir,
                         .server_name = options->server_name,
                         .certifier = &options->certifier,
-                        .given = {[JOIN_TOKEN] = "",
-                                  [JOIN_DISK] = options->disk,
-                                  [JOIN_REPLACE] = options->replaced != NULL ? "" : NULL,
-                                  [JOIN_NAME] = options->file_name,
-                                  [JOIN_FAST] = options->is_fast ? "" : NULL,
-                                  [JOIN_ZONE] = options->zone,
-                                  [JOIN_HOST] = options->host,
-                                  [JOIN_ADDRESS] = options->address}};
+                        .given = {.disk = options->disk,
+                                  .replace = options->replaced != nullptr,
+                                  .name = options->file_name,
+                                  .fast = options->is_fast,
+                                  .zone = options->zone,
+                                  .host = options->host,
+                                  .address = options->address}};
 
     if (options->replaced != NULL)
         join.replaced = *options->replaced;
     return take_and_run(&join, options->cluster);
 }
 
-enum dfs_status cli_node_join(int argc, char **argv)
-{
-    struct join join = {.port = 0};
-    struct cli cli;
-    int at;
-    enum dfs_status rc;
+/* The command line ------------------------------------------------------------------------------------------------- */
 
-    cli_options_init(&cli, "node join", join_list, sizeof join_list / sizeof join_list[0]);
-    while ((at = cli_options_next(&cli, argc, argv)) >= 0)
-        join.given[at] = at == JOIN_REPLACE ? "" : cli.options.value;
-    if (at == DFS_OPTIONS_BAD)
-        return DFS_BAD_USAGE;
-    rc = cli_check_arguments(&cli, 1, 1, "argument HOST[:PORT][,...] (the auth server's host)");
-    if (rc != DFS_OK)
-        return rc;
-    join.cli = &cli;
-    join.config_dir = join.given[JOIN_CONFIG_DIR] != NULL ? join.given[JOIN_CONFIG_DIR] : SERVICE_CONFIG_DIR;
-    join.server_name = join.given[JOIN_NAME];
-    rc = take_token(&join);
-    if (rc == DFS_OK)
-        rc = take_and_run(&join, cli.operands[0]);
-    dfs_wipe(&join.token, sizeof join.token);
-    return rc;
+static const struct cli_option option_list[] = {
+    CLI_TEXT(join, given.token, "token", 0, "TOKEN", "the join token, from dfs cluster init or dfs cluster token"),
+    CLI_TEXT(join, given.disk, "disk", 0, "DIR", "a directory on the disk, for the exclusive use of dfs-data"),
+    CLI_FLAG(join, given.replace, "replace", 0,
+             "become the server for which the token was created, by dfs cluster token --replace NAME;\n"
+             "DIR is that server's disk with its blocks, or a new disk"),
+    CLI_TEXT(join, given.name, "name", 0, "NAME",
+             "name of the server and its configuration file; default: derived from the host name and DIR"),
+    CLI_FLAG(join, given.fast, "fast", 0,
+             "keep this disk, usually an SSD, for the directories with the storage label fast"),
+    CLI_TEXT(join, given.zone, "zone", 0, "ZONE", "failure domain, such as a rack"),
+    CLI_TEXT(join, given.host, "host", 0, "NAME",
+             "name of this physical machine (replicas are spread across machines); default: its IP address"),
+    CLI_TEXT(
+        join, given.address, "address", 0, "HOST",
+        "the address at which clients reach this host; default: the local address of its connection to the cluster"),
+    CLI_TEXT(join, given.port, "port", 0, "PORT",
+             "port to listen on; default: " DFS_PORT_DATA ", or the next one that no server of this host needs"),
+    CLI_TEXT(join, given.metadata, "metadata", 0, "HOST:PORT[,...]",
+             "addresses of the metadata servers; default: the auth servers' hosts, on the next higher port"),
+    CLI_TEXT(join, given.config_dir, "config-dir", 0, "DIR",
+             "directory for the configuration and certificate; default: " SERVICE_CONFIG_DIR),
+};
+
+static enum dfs_status run_join(struct cli *cli, struct join *join)
+{
+    join->cli = cli;
+    join->config_dir = cli_given_or(join->given.config_dir, SERVICE_CONFIG_DIR);
+    join->server_name = join->given.name;
+    enum dfs_status status = take_token(join);
+
+    if (status == DFS_OK)
+        status = take_and_run(join, cli->operands[0]);
+    dfs_wipe(&join->token, sizeof join->token);
+    return status;
 }
+
+CLI_COMMAND_WITH(node_join, run_join, join, option_list,
+                 .required = {"argument HOST[:PORT][,...] (the auth server's host)"});

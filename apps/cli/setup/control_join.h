@@ -13,7 +13,6 @@ struct control_join_options {
     bool is_witness;
 };
 
-/* Returns the exit code. */
 enum dfs_status control_join(const struct cli *cli, const struct control_join_options *options);
 
 /* FORMER: it has the files of a control host, but the cluster does not list it. */

@@ -11,7 +11,7 @@ struct control_recover_options {
     json_t *lost; /* an array: the names of data servers that need not confirm the metadata */
 };
 
-/* Returns the exit code. The agent does the rest when it starts (apps/control/restored.h). */
+/* The agent does the rest when it starts (apps/control/restored.h). */
 enum dfs_status control_recover(const struct cli *cli, const struct control_local *local,
                                 const struct control_recover_options *options);
 

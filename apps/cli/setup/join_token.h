@@ -32,7 +32,7 @@ enum dfs_status fingerprint_of_file(const char *file, char ret_text[FINGERPRINT_
 bool fingerprint_parse(const char *text, uint8_t ret_fingerprint[DFS_FINGERPRINT_BYTES]);
 
 /* Makes an account for a new token with dfs-auth, which prints why not. `replaced` is the ID of the data server
- * that the token replaces, or NULL. Returns the exit code. */
+ * that the token replaces, or NULL. */
 enum dfs_status join_token_make(const char *auth_config, const char *life, const char *fingerprint,
                                 const char *replaced, bool has_last_replicas, char ret_token[JOIN_TOKEN_BYTES]);
 

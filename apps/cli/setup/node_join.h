@@ -27,8 +27,7 @@ struct node_join_options {
     struct node_certifier certifier;
 };
 
-/* Writes the configuration and the certificate, and creates the store. Root becomes the services' user. Returns the
- * exit code. */
+/* Writes the configuration and the certificate, and creates the store. Root becomes the services' user. */
 enum dfs_status node_join(const struct cli *cli, const struct node_join_options *options);
 
 /* Whether a data server's files may have this name. */
