@@ -45,6 +45,14 @@ class Setup(Checkout):
         self.assertEqual(self.setup("build"), (0, ""))
         self.assertEqual([call.split()[1] for call in self.calls("")], ["update", "install"])
 
+    def test_a_missing_toolchain_is_named_and_nothing_is_installed(self) -> None:
+        self.write("ci/packages", f"{PACKAGES}toolchain  cmake  test -e have/cmake\n")
+        code, output = self.setup("all")
+        self.assertEqual((code, self.calls("")), (1, []))
+        self.assertRegex(output, r"too old: cmake\.\n.*docs/install\.md")
+        self.write("have/cmake", "")
+        self.assertEqual(self.setup("build")[0], 0)
+
     def test_the_output_of_apt_is_shown_only_after_a_failure(self) -> None:
         self.write("broken", "")
         code, output = self.setup("build")
