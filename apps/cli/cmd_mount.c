@@ -1,11 +1,10 @@
 /* dfs mount and dfs umount. The mount itself is mount.dfs, a program of another package, so that `dfs` needs no libfuse. */
-#include "apps/cli/cli.h"
+#include "apps/cli/calls.h"
 #include "apps/common/os/output.h"
 #include "apps/common/os/program.h"
 #include "apps/mount/system/behind_flag.h"
 #include "apps/mount/options.h"
 #include "apps/mount/system/place.h"
-#include "core/base/mem.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -44,10 +43,12 @@ enum dfs_status cli_mount(int argc, char **argv)
 
 /* dfs umount ------------------------------------------------------------------------------------------------------- */
 
-enum { LAZY };
-static const struct dfs_option umount_list[] = {
-    [LAZY] = {"lazy", 'l', NULL, "detach even if the mount is busy; open files remain usable"},
-    CLI_OPTIONS,
+struct umount {
+    bool is_lazy;
+};
+
+static const struct cli_option umount_options[] = {
+    CLI_FLAG(umount, is_lazy, "lazy", 'l', "detach even if the mount is busy; open files remain usable"),
 };
 
 /* Unmounting must also work during an outage. */
@@ -67,7 +68,9 @@ static int sync_mount(const char *place)
 
         if (top < 0)
             _exit(ETIMEDOUT);
-        _exit(fsync(top) == 0 ? 0 : errno == ENOTCONN ? ETIMEDOUT : errno);
+        if (fsync(top) == 0)
+            _exit(0);
+        _exit(errno == ENOTCONN ? ETIMEDOUT : errno);
     }
     if (child < 0 || waitpid(child, &state, 0) < 0 || !WIFEXITED(state))
         return ETIMEDOUT;
@@ -79,42 +82,31 @@ static enum dfs_status unmount(const char *place, bool is_lazy, const struct mou
     const bool writes_behind = entry->writes_behind || mount_behind_flag_is_set(entry->owner, entry->device);
     const int error = writes_behind && !is_lazy ? sync_mount(place) : 0;
     struct dfs_why why;
-    enum dfs_status rc = DFS_OK;
+    enum dfs_status status = DFS_OK;
 
     if (error == ETIMEDOUT) {
-        rc = cli_fail("umount", DFS_IO, "cannot confirm that write-behind has stored all changes; see the mount's log");
+        status =
+            cli_fail("umount", DFS_IO, "cannot confirm that write-behind has stored all changes; see the mount's log");
     } else if (error != 0) {
         dfs_why_set(&why, "write-behind has lost changes (%s); the mount's log names the files", strerror(error));
-        rc = cli_fail("umount", DFS_IO, why.text);
+        status = cli_fail("umount", DFS_IO, why.text);
     }
     if (mount_unmount(place, is_lazy, &why) != DFS_OK || mount_remove_dead(place, &why) != DFS_OK)
         return cli_fail("umount", DFS_IO, why.text);
-    return rc;
+    return status;
 }
 
-enum dfs_status cli_umount(int argc, char **argv)
+static enum dfs_status unmount_operand(struct cli *cli, const struct umount *given)
 {
     struct mount_entry entry;
-    struct cli cli;
-    bool is_lazy = false;
     struct dfs_why why;
-    char *place;
-    int at;
-    enum dfs_status rc;
+    CLI_OWNED char *place = mount_place(cli->operands[0], &why);
 
-    cli_options_init(&cli, "umount", umount_list, sizeof umount_list / sizeof umount_list[0]);
-    while ((at = cli_options_next(&cli, argc, argv)) >= 0)
-        is_lazy = is_lazy || at == LAZY;
-    rc = at == DFS_OPTIONS_BAD ? DFS_BAD_USAGE : cli_check_arguments(&cli, 1, 1, "argument MOUNTPOINT");
-    if (rc != DFS_OK)
-        return rc;
-    place = mount_place(cli.operands[0], &why);
-    if (place == NULL)
-        return cli_bad_usage(&cli, "%s", why.text);
+    if (place == nullptr)
+        return cli_bad_usage(cli, "%s", why.text);
     if (!mount_find(place, &entry) || !entry.is_dfs)
-        rc = cli_bad_usage(&cli, "%s is not a dfs mount; list the mounts with: findmnt -t fuse.dfs", place);
-    else
-        rc = unmount(place, is_lazy, &entry);
-    dfs_free(place);
-    return rc;
+        return cli_bad_usage(cli, "%s is not a dfs mount; list the mounts with: findmnt -t fuse.dfs", place);
+    return unmount(place, given->is_lazy, &entry);
 }
+
+CLI_COMMAND_WITH(umount, unmount_operand, umount, umount_options, .required = {"argument MOUNTPOINT"});
