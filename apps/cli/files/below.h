@@ -11,8 +11,8 @@ struct below {
     enum dfs_status failure;
 };
 
-/* Reads everything below the folder whose path begins with `prefix`; if there is no such folder, that is nothing. Returns 0, or the exit code after printing a
- * failure. Close it in any case.
+/* Reads everything below the folder whose path begins with `prefix`; if there is no such folder, that is nothing. A
+ * failure is printed. Close the result in any case.
  *
  * If a directory is renamed after its name was listed and before its contents were, the listing starts again, and
  * fails if that keeps happening. One that was removed meanwhile is listed without contents. */

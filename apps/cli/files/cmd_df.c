@@ -1,5 +1,5 @@
 /* dfs df: how much the cluster holds, and how much more it can. */
-#include "apps/cli/cli.h"
+#include "apps/cli/calls.h"
 #include "core/base/minmax.h"
 
 #include <stdio.h>
@@ -7,25 +7,18 @@
 /* The trash is mentioned unasked if it holds more than this share of the free space. */
 #define TRASH_NOTED_SHARE 10
 
-enum { DF_TRASH };
-static const struct dfs_option df_list[] = {
-    [DF_TRASH] = {"trash", 0, NULL, "also show the total size of the versions in the trash"},
-    CLI_OPTION_HUMAN,
-    CLI_OPTIONS,
+struct df {
+    bool shows_trash;
 };
 
-static void take_space(void *ctx, const struct dfs_client_result *result)
-{
-    if (result->status == DFS_OK && result->number == DFS_MSG_SPACE_DONE)
-        *(struct dfs_m_space_done *)ctx = *(const struct dfs_m_space_done *)result->message;
-}
+static const struct cli_option options[] = {
+    CLI_FLAG(df, shows_trash, "trash", 0, "also show the total size of the versions in the trash"),
+    CLI_HUMAN,
+};
 
 /* As a mount does, shows the quota that has the fewest bytes left. */
-static void take_space_at(void *ctx, const struct dfs_client_result *result)
+static void apply_quotas(struct dfs_m_space_done *space)
 {
-    struct dfs_m_space_done *space = ctx;
-
-    take_space(space, result);
     for (uint32_t i = 0; i < space->quotas_count; i++) {
         const struct dfs_w_quota *quota = &space->quotas[i];
         const uint64_t left = quota->bytes_max - dfs_min(quota->bytes, quota->bytes_max);
@@ -38,18 +31,20 @@ static void take_space_at(void *ctx, const struct dfs_client_result *result)
     }
 }
 
-static enum dfs_status ask_at(struct cli_session *session, const char *path, struct dfs_m_space_done *ret_space)
+static enum dfs_status ask_at(struct cli_session *session, const char *path, struct dfs_m_space_done **ret_space)
 {
     char what[DFS_PATH_BYTES_MAX + 16];
-    struct cli_job job = {.is_done = false};
+    struct cli_job job = {};
 
     (void)snprintf(what, sizeof what, "df %s", path);
     job.id = dfs_start_stat(session->dfs, path, 0, cli_job_done, &job);
-    const enum dfs_status rc = cli_session_end(session, &job, what);
+    enum dfs_status status = cli_session_end(session, &job, what);
 
-    return rc != DFS_OK ? rc
-                        : cli_session_do(session, what, DFS_CLIENT_SPACE,
-                                         &(struct dfs_m_space){.path = dfs_text_of(path)}, take_space_at, ret_space);
+    if (status == DFS_OK)
+        status = cli_call_space(session, what, &(struct dfs_m_space){.path = dfs_text_of(path)}, ret_space);
+    if (status == DFS_OK)
+        apply_quotas(*ret_space);
+    return status;
 }
 
 static void print_space(const struct dfs_m_space_done *space)
@@ -69,7 +64,7 @@ static void print_trash(const struct dfs_m_space_done *space)
     char size[CLI_SIZE_BYTES];
 
     (void)printf("trash: %s in %llu version%s\n", cli_size(space->trash_bytes, size),
-                 (unsigned long long)space->trash_versions, space->trash_versions == 1 ? "" : "s");
+                 (unsigned long long)space->trash_versions, cli_plural(space->trash_versions));
 }
 
 /* On standard error, so that the table stays the last output for scripts. */
@@ -94,39 +89,33 @@ static void print_json(const struct dfs_m_space_done *space)
                              cli_json_number(space->trash_versions)));
 }
 
-enum dfs_status cli_df(int argc, char **argv)
+static enum dfs_status show_space(struct cli *cli, const struct df *given)
 {
-    struct dfs_m_space_done space = {.files = 0};
-    struct cli_session session;
-    struct cli cli;
+    const bool has_path = cli->operands_count > 0;
+    CLI_OWNED struct dfs_m_space_done *space = nullptr;
     char path[DFS_PATH_BYTES_MAX + 1];
-    bool shows_trash = false;
-    int at;
-    enum dfs_status rc;
+    enum dfs_status status = DFS_OK;
 
-    cli_options_init(&cli, "df", df_list, sizeof df_list / sizeof df_list[0]);
-    while ((at = cli_options_next(&cli, argc, argv)) >= 0)
-        shows_trash = shows_trash || at == DF_TRASH;
-    if (at == DFS_OPTIONS_BAD)
-        return DFS_BAD_USAGE;
-    rc = cli_check_arguments(&cli, 0, 1, "argument PATH");
-    if (rc == DFS_OK && cli.operands_count > 0)
-        rc = cli_take_folder(&cli, cli.operands[0], path);
-    if (rc != DFS_OK)
-        return rc;
-    rc = cli_session_open(&session, &cli, true, "df");
-    if (rc != DFS_OK)
-        return rc;
-    rc = cli.operands_count > 0 ? ask_at(&session, path, &space)
-                                : cli_session_do(&session, "df", DFS_CLIENT_SPACE, NULL, take_space, &space);
-    if (rc == DFS_OK && cli.json)
-        print_json(&space);
-    else if (rc == DFS_OK)
-        print_space(&space);
-    if (rc == DFS_OK && !cli.json && shows_trash)
-        print_trash(&space);
-    else if (rc == DFS_OK && !cli.json && cli.operands_count == 0) /* a directory's quota does not count it */
-        note_trash(&space);
-    cli_session_close(&session);
-    return rc;
+    if (has_path)
+        status = cli_take_folder(cli, cli->operands[0], path);
+    if (status == DFS_OK)
+        status = cli_connect(cli, "df");
+    if (status == DFS_OK && has_path)
+        status = ask_at(&cli->session, path, &space);
+    else if (status == DFS_OK)
+        status = cli_call_space(&cli->session, "df", nullptr, &space);
+    if (status != DFS_OK)
+        return status;
+    if (cli->json) {
+        print_json(space);
+        return DFS_OK;
+    }
+    print_space(space);
+    if (given->shows_trash)
+        print_trash(space);
+    else if (!has_path) /* a directory's quota does not count it */
+        note_trash(space);
+    return DFS_OK;
 }
+
+CLI_COMMAND_WITH(df, show_space, df, options, .optional = 1);

@@ -5,16 +5,13 @@
 #include <stdio.h>
 #include <string.h>
 
-static const struct dfs_option mv_list[] = {
-    {"if-absent", 0, NULL, "fail if the new path already exists"},
-    CLI_OPTIONS,
+struct mv {
+    bool if_absent;
+    struct transfer moves; /* `local` is the old path; only files become TRANSFER_DONE */
 };
 
-struct mv {
-    struct cli cli;
-    struct cli_session session;
-    struct transfer moves; /* `local` is the old path; only files become TRANSFER_DONE */
-    bool if_absent;
+static const struct cli_option options[] = {
+    CLI_FLAG(mv, if_absent, "if-absent", 0, "fail if the new path already exists"),
 };
 
 static bool ends_in_slash(const char *typed)
@@ -33,10 +30,10 @@ static void warn_of_target(struct cli_session *session, const char *path, bool h
         beside_check_directory(session, path);
 }
 
-/* A file and a directory can have the same path. The file is meant unless `is_directory`. Returns the exit code. */
-static enum dfs_status move(struct mv *mv, struct transfer_file *one, bool is_directory)
+/* A file and a directory can have the same path. The file is meant unless `is_directory`. */
+static enum dfs_status move(struct cli *cli, const struct mv *mv, struct transfer_file *one, bool is_directory)
 {
-    struct cli_session *session = &mv->session;
+    struct cli_session *session = &cli->session;
     struct cli_job job = {.result = {.fault = {.status = DFS_NOT_FOUND}}};
     char what[TRANSFER_WHAT_BYTES];
 
@@ -57,87 +54,81 @@ static enum dfs_status move(struct mv *mv, struct transfer_file *one, bool is_di
         job = rename;
     }
     if (job.result.fault.status == DFS_NOT_EMPTY &&
-        strstr(job.result.fault.words, dfs_status_words(DFS_NOT_EMPTY)) != NULL)
+        strstr(job.result.fault.words, dfs_status_words(DFS_NOT_EMPTY)) != nullptr)
         return cli_fail(what, DFS_NOT_EMPTY,
                         "the target is a directory that is not empty; to move into it, end it with /");
-    const enum dfs_status rc = cli_session_end(session, &job, what);
+    const enum dfs_status status = cli_session_end(session, &job, what);
 
-    if (rc == DFS_OK && mv->cli.json)
+    if (status == DFS_OK && cli->json)
         cli_print_json_line(
             json_pack("{s:s, s:o}", "path", one->path, "version", cli_json_number(job.result.entry.version)));
-    return rc;
+    return status;
 }
 
-/* Returns -1, or the exit code. */
-static enum dfs_status collect(struct mv *mv, int sources, char ret_directory[DFS_PATH_BYTES_MAX + 1])
+static enum dfs_status collect(const struct cli *cli, struct mv *mv, char ret_directory[DFS_PATH_BYTES_MAX + 1])
 {
-    const char *target = mv->cli.operands[sources];
+    const int sources = cli->operands_count - 1;
+    const char *target = cli->operands[sources];
     char inside[DFS_PATH_BYTES_MAX + 2];
-    enum dfs_status rc = sources > 1 ? cli_take_folder(&mv->cli, target, ret_directory) : DFS_OK;
+    enum dfs_status status = DFS_OK;
 
-    if (sources > 1 && rc == DFS_OK && target[0] != '\0') {
+    if (sources > 1)
+        status = cli_take_folder(cli, target, ret_directory);
+    if (sources > 1 && status == DFS_OK && target[0] != '\0') {
         (void)snprintf(inside, sizeof inside, "%s/", ret_directory);
         target = inside;
     }
-    for (int i = 0; i < sources && rc == DFS_OK; i++) {
+    for (int i = 0; i < sources && status == DFS_OK; i++) {
         char path[DFS_PATH_BYTES_MAX + 1];
         char to_path[PATHS_TARGET_BYTES];
 
-        rc = cli_take_folder(&mv->cli, mv->cli.operands[i], path);
-        if (rc == DFS_OK)
-            rc = paths_target(&mv->cli, target, path, to_path);
-        if (rc == DFS_OK)
+        status = cli_take_folder(cli, cli->operands[i], path);
+        if (status == DFS_OK)
+            status = paths_target(cli, target, path, to_path);
+        if (status == DFS_OK)
             (void)transfer_add(&mv->moves, path, to_path, 0);
     }
-    return rc == DFS_OK ? transfer_check_names(&mv->cli, &mv->moves, false) : rc;
+    if (status == DFS_OK)
+        status = transfer_check_names(cli, &mv->moves, false);
+    return status;
 }
 
-static enum dfs_status move_all(struct mv *mv, const char *directory)
+static enum dfs_status move_all(struct cli *cli, struct mv *mv, const char *directory)
 {
     const size_t count = mv->moves.count;
     enum dfs_status worst = DFS_OK;
 
-    if (count > 1 && !ends_in_slash(mv->cli.operands[count])) {
-        const struct dfs_fault found = cli_session_find_folder(&mv->session, directory);
+    if (count > 1 && !ends_in_slash(cli->operands[count])) {
+        const struct dfs_fault found = cli_session_find_folder(&cli->session, directory);
 
         if (found.status == DFS_NOT_FOUND)
-            return cli_bad_usage(&mv->cli, "the target \"%s\" is not a directory; to create it, end it with /",
+            return cli_bad_usage(cli, "the target \"%s\" is not a directory; to create it, end it with /",
                                  dfs_quote_text(directory).text);
         if (found.status != DFS_OK)
             return cli_fail("MOVE", found.status, found.words);
     }
     for (size_t i = 0; i < count; i++) {
-        const enum dfs_status rc = mv->session.interrupts > 0
-                                       ? DFS_ABORTED
-                                       : move(mv, &mv->moves.files[i], ends_in_slash(mv->cli.operands[i]));
-
-        worst = cli_worse(worst, rc);
+        if (cli->session.interrupts > 0)
+            worst = cli_worse(worst, DFS_ABORTED);
+        else
+            worst = cli_worse(worst, move(cli, mv, &mv->moves.files[i], ends_in_slash(cli->operands[i])));
     }
-    beside_check(&mv->session, &mv->moves);
-    beside_check_parent(&mv->session, &mv->moves);
+    beside_check(&cli->session, &mv->moves);
+    beside_check_parent(&cli->session, &mv->moves);
     return worst;
 }
 
-enum dfs_status cli_mv(int argc, char **argv)
+static enum dfs_status move_operands(struct cli *cli, struct mv *mv)
 {
     char directory[DFS_PATH_BYTES_MAX + 1] = "";
-    struct mv mv = {.if_absent = false};
-    int at;
+    enum dfs_status status = collect(cli, mv, directory);
 
-    cli_options_init(&mv.cli, "mv", mv_list, sizeof mv_list / sizeof mv_list[0]);
-    while ((at = cli_options_next(&mv.cli, argc, argv)) >= 0)
-        mv.if_absent = true;
-    if (at == DFS_OPTIONS_BAD)
-        return DFS_BAD_USAGE;
-    const int given = mv.cli.operands_count;
-    enum dfs_status rc = cli_check_arguments(&mv.cli, 2, INT32_MAX, given == 0 ? "argument PATH" : "argument TO");
-
-    if (rc == DFS_OK)
-        rc = collect(&mv, given - 1, directory);
-    if (rc == DFS_OK && (rc = cli_session_open(&mv.session, &mv.cli, true, "MOVE")) == DFS_OK) {
-        rc = move_all(&mv, directory);
-        cli_session_close(&mv.session);
-    }
-    transfer_close(&mv.moves);
-    return rc;
+    if (status == DFS_OK)
+        status = cli_connect(cli, "MOVE");
+    if (status == DFS_OK)
+        status = move_all(cli, mv, directory);
+    transfer_close(&mv->moves);
+    return status;
 }
+
+CLI_COMMAND_WITH(mv, move_operands, mv, options, .required = {"argument PATH", "argument TO"}, .optional = CLI_ANY);

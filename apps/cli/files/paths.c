@@ -10,24 +10,26 @@
 
 static enum dfs_status start(struct cli_session *session, struct transfer_job *job, void *ctx)
 {
-    struct paths *paths = ctx;
+    const struct paths *paths = ctx;
 
-    job->ctx = paths;
+    job->ctx = paths->ctx;
     job->dfs = session->dfs;
     (void)snprintf(job->what, sizeof job->what, "%s %s", paths->verb, job->file->path);
-    paths->start(session, paths, job);
+    paths->start(job);
     return DFS_OK;
 }
 
-static void done(const struct transfer_job *job, uint64_t ms, void *ctx)
+static void done(const struct transfer_job *job, uint64_t, void *ctx)
 {
     const struct paths *paths = ctx;
     const struct dfs_entry *entry = &job->job.result.entry;
 
-    (void)ms;
-    if (paths->cli.json && job->file->local[0] == '\0') /* nothing is there any more after rmdir */
-        cli_print_json_line(entry->entry != 0 ? entry_json(job->file->path, entry)
-                                              : json_pack("{s:s}", "path", job->file->path));
+    if (!paths->cli->json || job->file->local[0] != '\0')
+        return;
+    if (entry->entry != 0)
+        cli_print_json_line(entry_json(job->file->path, entry));
+    else /* nothing is there after rmdir */
+        cli_print_json_line(json_pack("{s:s}", "path", job->file->path));
 }
 
 /* Gives them a local name, which paths otherwise do not have: so `done` does not print them. */
@@ -36,7 +38,7 @@ static void add_parents(struct transfer *files, const char *path)
     char above[DFS_PATH_BYTES_MAX + 2];
 
     (void)snprintf(above, sizeof above, "%s", path);
-    for (char *slash = strchr(above, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
+    for (char *slash = strchr(above, '/'); slash != nullptr; slash = strchr(slash + 1, '/')) {
         *slash = '\0';
         transfer_add(files, "parent", above, 0);
         *slash = '/';
@@ -48,47 +50,43 @@ static enum dfs_status add_below(struct cli_session *session, struct transfer *f
     const size_t bytes = strlen(path);
     char folder[DFS_PATH_BYTES_MAX + 2];
     struct below below;
-    enum dfs_status rc;
+    enum dfs_status status;
 
     (void)snprintf(folder, sizeof folder, "%.*s", (int)(bytes - (bytes > 0 && path[bytes - 1] == '/')), path);
-    rc = below_read_folder(session, folder, &below);
+    status = below_read_folder(session, folder, &below);
     for (size_t i = 0; i < below.count; i++)
         if (with_links || below.entries[i].kind != DFS_KIND_LINK)
             transfer_add(files, "", below.entries[i].path, 0);
     below_close(&below);
-    return rc;
+    return status;
 }
 
 enum dfs_status paths_run(struct paths *paths, int first)
 {
-    const struct cli *cli = &paths->cli;
+    struct cli *cli = paths->cli;
     struct transfer files = {.words = paths->words};
-    struct cli_session session;
-    enum dfs_status rc = DFS_OK;
+    enum dfs_status status = DFS_OK;
 
-    for (int i = first; i < cli->operands_count && rc == DFS_OK; i++) {
+    for (int i = first; i < cli->operands_count && status == DFS_OK; i++) {
         char path[DFS_PATH_BYTES_MAX + 2];
 
-        rc = paths->only_folders ? cli_take_folder(cli, cli->operands[i], path)
-                                 : cli_take_entry(cli, cli->operands[i], path);
-        if (rc == DFS_OK && paths->with_parents)
+        if (paths->only_folders)
+            status = cli_take_folder(cli, cli->operands[i], path);
+        else
+            status = cli_take_entry(cli, cli->operands[i], path);
+        if (status == DFS_OK && paths->with_parents)
             add_parents(&files, path);
-        if (rc == DFS_OK)
+        if (status == DFS_OK)
             transfer_add(&files, "", path, 0);
     }
-    if (rc == DFS_OK)
-        rc = cli_session_open(&session, cli, true, paths->verb);
-    if (rc == DFS_OK) {
-        const size_t given = files.count;
-
-        for (size_t i = 0; i < given && paths->recursive && rc == DFS_OK; i++)
-            rc = add_below(&session, &files, files.files[i].path, paths->with_links);
-        if (rc == DFS_OK)
-            rc = transfer_run(&session, &files, start, done, paths, true);
-        cli_session_close(&session);
-    }
+    if (status == DFS_OK)
+        status = cli_connect(cli, paths->verb);
+    for (size_t i = 0, given = files.count; i < given && paths->recursive && status == DFS_OK; i++)
+        status = add_below(&cli->session, &files, files.files[i].path, paths->with_links);
+    if (status == DFS_OK)
+        status = transfer_run(&cli->session, &files, start, done, paths, true);
     transfer_close(&files);
-    return rc;
+    return status;
 }
 
 enum dfs_status paths_target(const struct cli *cli, const char *typed, const char *path,
@@ -98,17 +96,17 @@ enum dfs_status paths_target(const struct cli *cli, const char *typed, const cha
     const size_t bytes = strlen(typed);
     const char *target;
     char *base;
-    enum dfs_status rc;
+    enum dfs_status status;
 
     if (bytes == 0 || typed[bytes - 1] != '/') {
-        rc = cli_take_path(cli, typed, &target);
-        if (rc == DFS_OK)
+        status = cli_take_path(cli, typed, &target);
+        if (status == DFS_OK)
             (void)snprintf(ret_target, PATHS_TARGET_BYTES, "%s", target);
-        return rc;
+        return status;
     }
-    rc = cli_take_folder(cli, typed, folder);
-    if (rc != DFS_OK)
-        return rc;
+    status = cli_take_folder(cli, typed, folder);
+    if (status != DFS_OK)
+        return status;
     base = dfs_path_base(path);
     (void)snprintf(ret_target, PATHS_TARGET_BYTES, "%s%s%s", folder, folder[0] != '\0' ? "/" : "", base);
     dfs_free(base);

@@ -4,13 +4,14 @@
 
 #include "apps/cli/transfer/transfer.h"
 
-/* Such a command, with what all its requests share. Put it first in a struct of your own. */
+/* Such a command, with what all its requests share. */
 struct paths {
-    struct cli cli;
+    struct cli *cli;
     const char *verb; /* "MKDIR" */
-    /* Starts the call for job->file->path, with cli_job_done and &job->job. It may have further calls before that one: their `done` gets &job->job too
-     * (transfer_job_of). */
-    void (*start)(struct cli_session *session, struct paths *paths, struct transfer_job *job);
+    /* Starts the call for job->file->path, with cli_job_done and &job->job. Further calls may precede that one, and
+     * their `done` also gets &job->job (transfer_job_of). */
+    void (*start)(struct transfer_job *job);
+    void *ctx; /* becomes job->ctx */
     const struct transfer_words *words;
     bool only_folders; /* otherwise a folder's path ends in '/' if the user has typed that: a file may have the same */
     bool with_parents; /* first the folders above each path */
@@ -18,10 +19,10 @@ struct paths {
     bool with_links;   /* including the symbolic links there */
 };
 
-/* Runs it for the arguments from `first` on. With --json prints what is at each path then. Returns the exit code. */
+/* Runs it for the operands from `first` on. With --json, prints what is at each path afterwards. */
 enum dfs_status paths_run(struct paths *paths, int first);
 
-/* Reads the new path of something. "TO/" stands for the name of `path` in that folder. Returns -1, or the exit code after a message. */
+/* Reads the new path of something. "TO/" stands for the name of `path` in that folder. A mistake is printed. */
 #define PATHS_TARGET_BYTES (2 * DFS_PATH_BYTES_MAX + 2)
 enum dfs_status paths_target(const struct cli *cli, const char *typed, const char *path,
                              char ret_target[PATHS_TARGET_BYTES]);

@@ -1,11 +1,8 @@
-/* usage.h - dfs du and dfs quota, and the table that both print. */
+/* usage.h - the table that dfs du and dfs quota print. */
 #ifndef DFS_APPS_CLI_FILES_USAGE_H
 #define DFS_APPS_CLI_FILES_USAGE_H
 
 #include "apps/cli/cli.h"
-
-enum dfs_status cli_du(int argc, char **argv);
-enum dfs_status cli_quota(int argc, char **argv);
 
 struct cli_usage_table {
     bool is_json;
