@@ -15,7 +15,7 @@ import harness
 from harness import Cluster, expect
 
 COVERS = ["apps/cli/trash/cmd_restore.c", "apps/cli/files/cmd_rm.c", "apps/cli/trash/removals.*",
-          "apps/cli/trash/trash.*", "apps/cli/files/older_versions.*"]
+          "apps/cli/trash/trash.*", "apps/cli/files/cmd_versions.c"]
 TIER = "gate"
 
 

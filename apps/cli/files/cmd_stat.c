@@ -1,50 +1,112 @@
-/* dfs stat, versions: facts, for people and as JSON. */
-#include "apps/cli/files/entry.h"
-#include "apps/cli/files/older_versions.h"
-#include "apps/cli/trash/backup_name.h"
-#include "core/base/mem.h"
+/* dfs stat: the attributes of a file or directory, and where a file's blocks are. */
 #include "apps/cli/admin/servers.h"
+#include "apps/cli/files/entry.h"
 #include "apps/cli/files/xattrs.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
+struct stat_options {
+    uint64_t version;
+};
+
+static const struct cli_option options[] = {
+    CLI_VERSION(stat_options, version, "version", 0, "ID",
+                "show this version of the file; default: the current version"),
+};
+
+/* What the metadata server says of a path. */
+struct facts {
+    const char *path;
+    struct cli_job job; /* its result has the entry, which is zero for --version */
+    char target[DFS_TARGET_BYTES + 1];
+    struct dfs_m_xattrs_done *xattrs;
+
+    /* Only regular files have these. */
+    struct dfs_m_stat_done **pages; /* each has some of the blocks */
+    size_t pages_count;
+    size_t blocks_count;
+    struct dfs_m_properties_done *properties; /* nullptr: the server did not tell */
+};
+
+/* Reading ---------------------------------------------------------------------------------------------------------- */
+
+/* The library frees the target of a link after this callback, so it is copied. */
+static void take_entry(void *ctx, struct dfs_result *result)
+{
+    struct facts *facts = ctx;
+
+    cli_job_done(&facts->job, result);
+    if (result->entry.target == nullptr)
+        return;
+    (void)snprintf(facts->target, sizeof facts->target, "%s", result->entry.target);
+    facts->job.result.entry.target = facts->target;
+}
+
+static enum dfs_status read_blocks(struct cli_session *session, const char *what, uint64_t version, struct facts *facts)
+{
+    struct dfs_m_stat request = {.path = dfs_text_of(facts->path), .version = version};
+
+    for (bool more = true; more;) {
+        struct dfs_m_stat_done *page = nullptr;
+        const enum dfs_status status = cli_call_stat(session, what, &request, &page);
+
+        if (status != DFS_OK)
+            return status;
+        const uint32_t next = page->first_block + page->blocks_count;
+
+        facts->pages = dfs_grow_array(facts->pages, facts->pages_count, sizeof(struct dfs_m_stat_done *));
+        facts->pages[facts->pages_count++] = page;
+        facts->blocks_count += page->blocks_count;
+        more = next > request.first_block && next < page->blocks_total && session->interrupts == 0;
+        request.first_block = next;
+    }
+    return DFS_OK;
+}
+
+static enum dfs_status read_facts(struct cli_session *session, const char *what, uint64_t version, struct facts *facts)
+{
+    const struct dfs_entry *entry = &facts->job.result.entry;
+    enum dfs_status status = DFS_OK;
+
+    if (version == 0) {
+        facts->job.id = dfs_start_stat(session->dfs, facts->path, 0, take_entry, facts);
+        status = cli_session_end(session, &facts->job, what);
+    }
+    const bool is_file = version != 0 || entry_kind(entry) == DFS_KIND_FILE;
+
+    if (status == DFS_OK && is_file)
+        status = read_blocks(session, what, version, facts);
+    if (status == DFS_OK)
+        status = xattrs_read(session, what, facts->path, entry, &facts->xattrs);
+    if (status != DFS_OK || !is_file)
+        return status;
+    const struct dfs_m_properties request = {.path = dfs_text_of(facts->path), .version = facts->pages[0]->version};
+
+    session->quiet = true;
+    (void)cli_call_properties(session, what, &request, &facts->properties);
+    session->quiet = false;
+    return DFS_OK;
+}
+
+static void close_facts(struct facts *facts)
+{
+    for (size_t i = 0; i < facts->pages_count; i++)
+        dfs_free(facts->pages[i]);
+    dfs_free(facts->pages);
+    dfs_free(facts->xattrs);
+    dfs_free(facts->properties);
+}
+
 static const char *ack_name(unsigned ack)
 {
-    return ack == DFS_ACK_AVAILABLE ? "available" : ack == DFS_ACK_QUORUM ? "quorum" : "all";
+    if (ack == DFS_ACK_AVAILABLE)
+        return "available";
+    return ack == DFS_ACK_QUORUM ? "quorum" : "all";
 }
 
-/* dfs stat --------------------------------------------------------------------------------------------------------- */
-
-enum { STAT_VERSION };
-static const struct dfs_option stat_list[] = {
-    [STAT_VERSION] = {"version", 0, "ID", "show this version of the file; default: the current version"},
-    CLI_OPTIONS,
-};
-
-struct stat_of {
-    const char *path;
-    json_t *json;
-    uint32_t blocks_total;
-    uint32_t blocks_seen;
-};
-
-/* The answer of metadata for the path. The library frees it after the callback, so the target of a link is copied. */
-struct known {
-    struct cli_job job;
-    char target[DFS_TARGET_BYTES + 1];
-};
-
-static void take_known(void *ctx, struct dfs_result *result)
-{
-    struct known *known = ctx;
-
-    if (result->entry.target != NULL)
-        (void)snprintf(known->target, sizeof known->target, "%s", result->entry.target);
-    cli_job_done(&known->job, result);
-    if (result->entry.target != NULL)
-        known->job.result.entry.target = known->target;
-}
+/* JSON ------------------------------------------------------------------------------------------------------------- */
 
 static json_t *numbers_json(const struct dfs_w_number *numbers, uint32_t count)
 {
@@ -55,37 +117,22 @@ static json_t *numbers_json(const struct dfs_w_number *numbers, uint32_t count)
     return list;
 }
 
-static void take_properties(void *ctx, const struct dfs_client_result *result)
+static void add_properties(json_t *object, const struct dfs_m_properties_done *done)
 {
-    const struct dfs_m_properties_done *done = result->message;
-    json_t *stat = ctx;
+    json_t *values = json_object();
 
-    if (result->status != DFS_OK || result->number != DFS_MSG_PROPERTIES_DONE)
+    (void)json_object_set_new(object, "properties", values);
+    if (done == nullptr) {
+        (void)json_object_set_new(object, "sealed", json_null());
         return;
-    for (uint32_t i = 0; i < done->properties_count; i++) {
-        const struct dfs_w_property *property = &done->properties[i];
-        char name[DFS_PROPERTY_NAME_BYTES_MAX + 1];
-
-        (void)snprintf(name, sizeof name, "%.*s", (int)property->name.count, property->name.at);
-        (void)json_object_set_new(json_object_get(stat, "properties"), name, cli_json_text(&property->value));
     }
-    (void)json_object_set_new(stat, "sealed", json_boolean(done->secrets_count > 0 && done->unsealed_blocks == 0));
-    (void)json_object_set_new(stat, "unsealed_blocks", cli_json_number(done->unsealed_blocks));
-    (void)json_object_set_new(stat, "coded_blocks", cli_json_number(done->coded_blocks));
-    (void)json_object_set_new(stat, "data_secrets", numbers_json(done->secrets, done->secrets_count));
-    (void)json_object_set_new(stat, "lost_data_secrets", numbers_json(done->lost_secrets, done->lost_secrets_count));
-}
-
-/* Adds the properties and the encryption of the version that `stat` describes. */
-static void add_properties(struct cli_session *session, const char *path, json_t *stat)
-{
-    const struct dfs_m_properties version = {.path = dfs_text_of(path), .version = cli_number_of(stat, "version")};
-    struct cli_job job;
-
-    (void)json_object_set_new(stat, "properties", json_object());
-    (void)json_object_set_new(stat, "sealed", json_null());
-    cli_session_start(session, &job, DFS_CLIENT_PROPERTIES, &version, take_properties, stat);
-    cli_session_wait(session, &job);
+    for (uint32_t i = 0; i < done->properties_count; i++)
+        (void)json_object_set_new(values, done->properties[i].name.at, cli_json_text(&done->properties[i].value));
+    (void)json_object_set_new(object, "sealed", json_boolean(done->secrets_count > 0 && done->unsealed_blocks == 0));
+    (void)json_object_set_new(object, "unsealed_blocks", cli_json_number(done->unsealed_blocks));
+    (void)json_object_set_new(object, "coded_blocks", cli_json_number(done->coded_blocks));
+    (void)json_object_set_new(object, "data_secrets", numbers_json(done->secrets, done->secrets_count));
+    (void)json_object_set_new(object, "lost_data_secrets", numbers_json(done->lost_secrets, done->lost_secrets_count));
 }
 
 static json_t *block_json(const struct dfs_w_stat_block *block)
@@ -100,26 +147,38 @@ static json_t *block_json(const struct dfs_w_stat_block *block)
                      cli_json_number(block->crc32c), "replicas", replicas);
 }
 
-static void take_stat(void *ctx, const struct dfs_client_result *result)
+static json_t *file_json(const struct facts *facts)
 {
-    struct stat_of *of = ctx;
-    const struct dfs_m_stat_done *stat = result->message;
-    json_t *blocks;
+    const struct dfs_m_stat_done *stat = facts->pages[0];
+    json_t *blocks = json_array();
 
-    if (result->status != DFS_OK || result->number != DFS_MSG_STAT_DONE)
-        return;
-    if (of->json == NULL)
-        of->json = json_pack("{s:s, s:o, s:o, s:o, s:o, s:o, s:[], s:o, s:s}", "path", of->path, "file",
-                             cli_json_id(&stat->file), "version", cli_json_number(stat->version), "size",
-                             cli_json_number(stat->size_bytes), "created_ms", cli_json_number(stat->created_ms),
-                             "block_size", cli_json_number(stat->block_size_bytes), "blocks", "copies_wanted",
-                             cli_json_number(stat->copies_wanted), "ack", ack_name(stat->ack));
-    blocks = json_object_get(of->json, "blocks");
-    of->blocks_total = stat->blocks_total;
-    for (uint32_t i = 0; i < stat->blocks_count; i++)
-        (void)json_array_append_new(blocks, block_json(&stat->blocks[i]));
-    of->blocks_seen = stat->first_block + stat->blocks_count;
+    for (size_t page = 0; page < facts->pages_count; page++)
+        for (uint32_t i = 0; i < facts->pages[page]->blocks_count; i++)
+            (void)json_array_append_new(blocks, block_json(&facts->pages[page]->blocks[i]));
+    json_t *object = json_pack("{s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:s}", "path", facts->path, "file",
+                               cli_json_id(&stat->file), "version", cli_json_number(stat->version), "size",
+                               cli_json_number(stat->size_bytes), "created_ms", cli_json_number(stat->created_ms),
+                               "block_size", cli_json_number(stat->block_size_bytes), "blocks", blocks, "copies_wanted",
+                               cli_json_number(stat->copies_wanted), "ack", ack_name(stat->ack));
+
+    xattrs_add_json(object, facts->xattrs);
+    entry_add_attributes(object, &facts->job.result.entry);
+    add_properties(object, facts->properties);
+    return object;
 }
+
+static json_t *facts_json(const struct facts *facts)
+{
+    if (facts->pages_count > 0)
+        return file_json(facts);
+    json_t *object = entry_json(facts->path, &facts->job.result.entry);
+
+    xattrs_add_json(object, facts->xattrs);
+    (void)json_object_set_new(object, "blocks", json_array());
+    return object;
+}
+
+/* Text ------------------------------------------------------------------------------------------------------------- */
 
 static void print_attributes(const struct dfs_entry *entry)
 {
@@ -138,278 +197,132 @@ static void print_attributes(const struct dfs_entry *entry)
     if (entry->has_extents)
         (void)printf("  extents  %s of data, %s in holes\n", cli_size(entry->size_bytes - entry->hole_bytes, size[0]),
                      cli_size(entry->hole_bytes, size[1]));
-    if (entry->target != NULL)
+    if (entry->target != nullptr)
         (void)printf("  leads to %s\n", cli_shown(entry->target, target));
 }
 
-static void print_properties(json_t *stat)
+static void print_numbers(const char *label, const struct dfs_w_number *numbers, uint32_t count)
 {
-    const char *name;
-    json_t *value;
+    for (uint32_t i = 0; i < count; i++, label = ", ")
+        (void)printf("%s%" PRIu32, label, numbers[i].value);
+}
 
-    json_object_foreach(json_object_get(stat, "properties"), name, value)
-    {
-        char shown[2][CLI_SHOWN_BYTES];
-
-        (void)printf("  noted    %s=%s\n", cli_shown(name, shown[0]), cli_shown(json_string_value(value), shown[1]));
+static void print_sealing(const struct dfs_m_properties_done *done)
+{
+    if (done == nullptr) {
+        (void)printf("  sealed   unknown: the metadata server did not report whether the file is client-encrypted\n");
+        return;
     }
-}
-
-static void print_numbers(const char *label, json_t *numbers)
-{
-    for (size_t i = 0; i < json_array_size(numbers); i++)
-        (void)printf("%s%lld", i == 0 ? label : ", ", (long long)json_integer_value(json_array_get(numbers, i)));
-}
-
-static void print_sealing(json_t *stat)
-{
-    json_t *sealed = json_object_get(stat, "sealed");
-    json_t *secrets = json_object_get(stat, "data_secrets");
-
-    if (json_is_null(sealed))
-        (void)printf("  sealed   unknown: the metadata server did not report whether the file is client-encrypted");
-    else if (json_is_true(sealed) || json_array_size(secrets) == 0)
-        (void)printf("  sealed   %s", json_is_true(sealed) ? "yes" : "no");
+    if (done->secrets_count == 0)
+        (void)printf("  sealed   no");
+    else if (done->unsealed_blocks == 0)
+        (void)printf("  sealed   yes");
     else
-        (void)printf("  sealed   partly (unencrypted blocks: %llu)",
-                     (unsigned long long)cli_number_of(stat, "unsealed_blocks"));
-    print_numbers(json_array_size(secrets) > 1 ? ", data secrets " : ", data secret ", secrets);
-    print_numbers("; lost: ", json_object_get(stat, "lost_data_secrets"));
+        (void)printf("  sealed   partly (unencrypted blocks: %" PRIu32 ")", done->unsealed_blocks);
+    print_numbers(done->secrets_count > 1 ? ", data secrets " : ", data secret ", done->secrets, done->secrets_count);
+    print_numbers("; lost: ", done->lost_secrets, done->lost_secrets_count);
     (void)printf("\n");
 }
 
-static void print_stat(json_t *stat, const struct dfs_entry *entry, json_t *servers)
+static void print_blocks(struct cli_session *session, const struct facts *facts)
 {
+    json_auto_t *servers = cli_servers_names(session);
+    json_auto_t *labels = cli_server_labels(servers);
+    char id[DFS_ID_TEXT_BYTES];
+
+    for (size_t page = 0; page < facts->pages_count; page++) {
+        for (uint32_t i = 0; i < facts->pages[page]->blocks_count; i++) {
+            const struct dfs_w_stat_block *block = &facts->pages[page]->blocks[i];
+
+            (void)printf("  block %" PRIu32 ".%" PRIu32 "  %" PRIu32 " bytes  crc32c %08" PRIx32 " ", block->index,
+                         block->generation, block->length_bytes, block->crc32c);
+            for (uint32_t j = 0; j < block->replicas_count; j++) {
+                dfs_id_print(&block->replicas[j].node, id);
+                (void)printf(" %s(%s)", cli_server_label(labels, id), dfs_node_state_name(block->replicas[j].state));
+            }
+            (void)printf("\n");
+        }
+    }
+}
+
+static void print_file(struct cli_session *session, const struct facts *facts)
+{
+    const struct dfs_m_stat_done *stat = facts->pages[0];
+    const struct dfs_m_properties_done *done = facts->properties;
+    char id[DFS_ID_TEXT_BYTES];
     char size[CLI_SIZE_BYTES];
     char when[CLI_TIME_BYTES];
-    char path[CLI_SHOWN_BYTES];
-    size_t i;
-    json_t *block;
+    char shown[2][CLI_SHOWN_BYTES];
 
-    (void)printf("%s\n  file     %s\n  version  %llu, %s\n  size     %llu bytes (%s)\n  copies   %llu wanted, ack %s\n",
-                 cli_shown(cli_text_of(stat, "path"), path), cli_text_of(stat, "file"),
-                 (unsigned long long)cli_number_of(stat, "version"), cli_time(cli_number_of(stat, "created_ms"), when),
-                 (unsigned long long)cli_number_of(stat, "size"), cli_size(cli_number_of(stat, "size"), size),
-                 (unsigned long long)cli_number_of(stat, "copies_wanted"), cli_text_of(stat, "ack"));
-    if (cli_number_of(stat, "coded_blocks") > 0)
-        (void)printf("  coded    %llu of %zu blocks have six shards instead\n",
-                     (unsigned long long)cli_number_of(stat, "coded_blocks"),
-                     json_array_size(json_object_get(stat, "blocks")));
-    print_sealing(stat);
+    dfs_id_print(&stat->file, id);
+    (void)printf("%s\n  file     %s\n", cli_shown(facts->path, shown[0]), id);
+    (void)printf("  version  %" PRIu64 ", %s\n", stat->version, cli_time(stat->created_ms, when));
+    (void)printf("  size     %" PRIu64 " bytes (%s)\n", stat->size_bytes, cli_size(stat->size_bytes, size));
+    (void)printf("  copies   %d wanted, ack %s\n", stat->copies_wanted, ack_name(stat->ack));
+    if (done != nullptr && done->coded_blocks > 0)
+        (void)printf("  coded    %" PRIu32 " of %zu blocks have six shards instead\n", done->coded_blocks,
+                     facts->blocks_count);
+    print_sealing(done);
+    print_attributes(&facts->job.result.entry);
+    for (uint32_t i = 0; done != nullptr && i < done->properties_count; i++)
+        (void)printf("  noted    %s=%s\n", cli_shown(done->properties[i].name.at, shown[0]),
+                     cli_shown(done->properties[i].value.at, shown[1]));
+    xattrs_print(facts->xattrs);
+    print_blocks(session, facts);
+}
+
+static void print_entry(const struct facts *facts)
+{
+    const struct dfs_entry *entry = &facts->job.result.entry;
+    const size_t bytes = strlen(facts->path);
+    const bool lacks_slash = entry->is_folder && (bytes == 0 || facts->path[bytes - 1] != '/');
+    char shown[CLI_SHOWN_BYTES];
+
+    (void)printf("%s%s\n", cli_shown(facts->path, shown), lacks_slash ? "/" : "");
     print_attributes(entry);
-    print_properties(stat);
-    xattrs_print(stat);
-    json_t *labels = cli_server_labels(servers);
-
-    json_array_foreach(json_object_get(stat, "blocks"), i, block)
-    {
-        json_t *replica;
-        size_t j;
-
-        (void)printf("  block %llu.%llu  %llu bytes  crc32c %08llx ", (unsigned long long)cli_number_of(block, "index"),
-                     (unsigned long long)cli_number_of(block, "generation"),
-                     (unsigned long long)cli_number_of(block, "length"),
-                     (unsigned long long)cli_number_of(block, "crc32c"));
-        json_array_foreach(json_object_get(block, "replicas"), j, replica)(void)
-            printf(" %s(%s)", cli_server_label(labels, cli_text_of(replica, "node")), cli_text_of(replica, "state"));
-        (void)printf("\n");
-    }
-    json_decref(labels);
+    xattrs_print(facts->xattrs);
 }
 
-static enum dfs_status stat_file(struct cli_session *session, const struct cli *cli, const char *what,
-                                 const char *typed, uint64_t version, const struct dfs_entry *entry)
+/* The command ------------------------------------------------------------------------------------------------------ */
+
+static enum dfs_status show_one(struct cli *cli, const char *path, uint64_t version)
 {
-    struct dfs_m_stat path = {.path = dfs_text_of(typed), .version = version};
-    struct stat_of of = {.path = typed};
-    json_t *servers;
-    enum dfs_status rc;
-
-    do {
-        path.first_block = of.blocks_seen;
-        rc = cli_session_do(session, what, DFS_CLIENT_STAT, &path, take_stat, &of);
-    } while (rc == DFS_OK && of.blocks_seen > path.first_block && of.blocks_seen < of.blocks_total &&
-             session->interrupts == 0);
-    if (rc == DFS_OK)
-        rc = xattrs_add_json(session, what, typed, entry, of.json);
-    if (rc != DFS_OK) {
-        json_decref(of.json);
-        return rc;
-    }
-    entry_add_attributes(of.json, entry);
-    add_properties(session, typed, of.json);
-    if (cli->json) {
-        cli_print_json(of.json);
-        return DFS_OK;
-    }
-    servers = cli_servers_names(session);
-    print_stat(of.json, entry, servers);
-    json_decref(servers);
-    json_decref(of.json);
-    return DFS_OK;
-}
-
-/* Only regular files have blocks. */
-static enum dfs_status show_entry(struct cli_session *session, const struct cli *cli, const char *what,
-                                  const char *path, const struct dfs_entry *entry)
-{
-    const size_t bytes = strlen(path);
-    char shown[CLI_SHOWN_BYTES];
-    json_t *object = entry_json(path, entry);
-    const enum dfs_status rc = xattrs_add_json(session, what, path, entry, object);
-
-    (void)json_object_set_new(object, "blocks", json_array());
-    if (rc == DFS_OK && cli->json) {
-        cli_print_json(json_incref(object));
-    } else if (rc == DFS_OK) {
-        (void)printf("%s%s\n", cli_shown(path, shown),
-                     entry->is_folder && (bytes == 0 || path[bytes - 1] != '/') ? "/" : "");
-        print_attributes(entry);
-        xattrs_print(object);
-    }
-    json_decref(object);
-    return rc;
-}
-
-static enum dfs_status stat_one(struct cli_session *session, const struct cli *cli, const char *path, uint64_t version)
-{
-    struct known known = {.target = ""};
-    const struct dfs_entry *entry = &known.job.result.entry;
+    struct facts facts = {.path = path};
     char what[DFS_PATH_BYTES_MAX + 16];
 
     (void)snprintf(what, sizeof what, "STAT %s", path);
-    if (version != 0)
-        return stat_file(session, cli, what, path, version, entry);
-    known.job.id = dfs_start_stat(session->dfs, path, 0, take_known, &known);
-    const enum dfs_status rc = cli_session_end(session, &known.job, what);
+    enum dfs_status status = cli_connect(cli, what);
 
-    if (rc != DFS_OK)
-        return rc;
-    return entry_kind(entry) != DFS_KIND_FILE ? show_entry(session, cli, what, path, entry)
-                                              : stat_file(session, cli, what, path, 0, entry);
+    if (status == DFS_OK)
+        status = read_facts(&cli->session, what, version, &facts);
+    if (status == DFS_OK && cli->json)
+        cli_print_json(facts_json(&facts));
+    else if (status == DFS_OK && facts.pages_count > 0)
+        print_file(&cli->session, &facts);
+    else if (status == DFS_OK)
+        print_entry(&facts);
+    close_facts(&facts);
+    return status;
 }
 
-enum dfs_status cli_stat(int argc, char **argv)
+static enum dfs_status show_all(struct cli *cli, const struct stat_options *given)
 {
-    uint64_t version = 0;
-    struct cli_session session;
-    struct cli cli;
     char path[DFS_PATH_BYTES_MAX + 2];
-    char what[DFS_PATH_BYTES_MAX + 16];
-    int at;
-    enum dfs_status rc;
+    enum dfs_status status = DFS_OK;
 
-    cli_options_init(&cli, "stat", stat_list, sizeof stat_list / sizeof stat_list[0]);
-    while ((at = cli_options_next(&cli, argc, argv)) >= 0) {
-        rc = cli_read_version(&cli, "version", &version);
-        if (rc != DFS_OK)
-            return rc;
+    if (given->version != 0 && cli->operands_count > 1)
+        return cli_refuse_surplus(cli, cli->operands[1]);
+    for (int i = cli->operands_count; status == DFS_OK && i-- > 0;)
+        status = cli_take_entry(cli, cli->operands[i], path);
+    if (status != DFS_OK)
+        return status;
+    for (int i = 0; i < cli->operands_count; i++) {
+        (void)cli_take_entry(cli, cli->operands[i], path);
+        status = cli_worse(status, show_one(cli, path, given->version));
+        if (cli->session.dfs == nullptr || cli->session.interrupts > 0)
+            break;
     }
-    if (at == DFS_OPTIONS_BAD)
-        return DFS_BAD_USAGE;
-    rc = cli_check_arguments(&cli, 1, version != 0 ? 1 : INT32_MAX, "argument PATH");
-    for (int i = cli.operands_count; rc == DFS_OK && i-- > 0;)
-        rc = cli_take_entry(&cli, cli.operands[i], path);
-    if (rc != DFS_OK)
-        return rc;
-    (void)snprintf(what, sizeof what, "STAT %s", path);
-    rc = cli_session_open(&session, &cli, true, what);
-    if (rc != DFS_OK)
-        return rc;
-    for (int i = 0; i < cli.operands_count && session.interrupts == 0; i++) {
-        (void)cli_take_entry(&cli, cli.operands[i], path);
-        const enum dfs_status one = stat_one(&session, &cli, path, version);
-
-        rc = cli_worse(rc, one);
-    }
-    cli_session_close(&session);
-    return rc;
+    return status;
 }
 
-/* dfs versions ----------------------------------------------------------------------------------------------------- */
-
-static const struct dfs_option plain_list[] = {CLI_OPTIONS};
-
-static void take_versions(void *ctx, const struct dfs_client_result *result)
-{
-    json_t *list = ctx;
-    const struct dfs_m_versions_page *page = result->message;
-
-    if (result->status != DFS_OK || result->number != DFS_MSG_VERSIONS_PAGE)
-        return;
-    for (uint32_t i = 0; i < page->versions_count; i++) {
-        const struct dfs_w_version *version = &page->versions[i];
-
-        (void)json_array_append_new(
-            list, json_pack("{s:o, s:o, s:o, s:o, s:o}", "version", cli_json_number(version->version), "file",
-                            cli_json_id(&version->file), "size", cli_json_number(version->size_bytes), "created_ms",
-                            cli_json_number(version->created_ms), "removed_ms", cli_json_number(version->removed_ms)));
-    }
-}
-
-static void print_backups(struct cli_session *session, const char *path)
-{
-    struct backup_name backup;
-    char size[CLI_SIZE_BYTES];
-    char times[2][CLI_TIME_BYTES];
-    char shown[CLI_SHOWN_BYTES];
-
-    backup_name_read(session, path, &backup);
-    for (const struct backup_version *at = backup.versions; at != NULL && at < backup.versions + backup.count; at++)
-        (void)printf("%8llu  %10s  %s  removed %s as %s\n", (unsigned long long)at->number,
-                     cli_size(at->size_bytes, size), cli_time(at->created_ms, times[0]),
-                     cli_time(at->removed_ms, times[1]), cli_shown(backup.path, shown));
-    dfs_free(backup.versions);
-}
-
-enum dfs_status cli_versions(int argc, char **argv)
-{
-    const char *path = NULL;
-    struct cli_session session;
-    struct cli cli;
-    char what[DFS_PATH_BYTES_MAX + 16];
-    json_t *list;
-    json_t *version;
-    size_t i;
-    enum dfs_status rc;
-
-    cli_options_init(&cli, "versions", plain_list, sizeof plain_list / sizeof plain_list[0]);
-    if (cli_options_next(&cli, argc, argv) == DFS_OPTIONS_BAD)
-        return DFS_BAD_USAGE;
-    rc = cli_check_arguments(&cli, 1, 1, "argument PATH");
-    if (rc != DFS_OK)
-        return rc;
-    rc = cli_take_path(&cli, cli.operands[0], &path);
-    if (rc != DFS_OK)
-        return rc;
-    (void)snprintf(what, sizeof what, "VERSIONS %s", path);
-    rc = cli_session_open(&session, &cli, true, what);
-    if (rc != DFS_OK)
-        return rc;
-    list = json_array();
-    rc = cli_session_do(&session, what, DFS_CLIENT_VERSIONS, &(struct dfs_m_versions){.path = dfs_text_of(path)},
-                        take_versions, list);
-    if (rc == DFS_OK)
-        rc = older_versions_add(&session, path, list);
-    if (rc == DFS_OK && cli.json)
-        cli_print_json(json_incref(list));
-    else if (rc == DFS_OK)
-        json_array_foreach(list, i, version)
-        {
-            char size[CLI_SIZE_BYTES];
-            char made[CLI_TIME_BYTES];
-            char removed[CLI_TIME_BYTES];
-            const uint64_t removed_ms = cli_number_of(version, "removed_ms");
-
-            (void)printf("%8llu  %10s  %s  %s%s\n", (unsigned long long)cli_number_of(version, "version"),
-                         cli_size(cli_number_of(version, "size"), size),
-                         cli_time(cli_number_of(version, "created_ms"), made),
-                         removed_ms != 0 ? "replaced or removed " : "current",
-                         removed_ms != 0 ? cli_time(removed_ms, removed) : "");
-        }
-    if (rc == DFS_OK && !cli.json)
-        print_backups(&session, path);
-    json_decref(list);
-    cli_session_close(&session);
-    return rc;
-}
+CLI_COMMAND_WITH(stat, show_all, stat_options, options, .required = {"argument PATH"}, .optional = CLI_ANY);

@@ -8,30 +8,28 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { RESTORE_RECURSIVE, RESTORE_SINCE, RESTORE_LAST, RESTORE_DRY_RUN, RESTORE_VERSION };
-static const struct dfs_option restore_list[] = {
-    [RESTORE_RECURSIVE] = {"recursive", 'r', NULL,
-                           "restore all that was deleted under the directory PATH; existing files are kept"},
-    [RESTORE_SINCE] =
-        {"since", 0, "TIME",
-         "with -r: only files deleted at or after TIME, such as \"2026-03-01 12:00:00.250\" or 10m (ago)"},
-    [RESTORE_LAST] = {"last", 0, NULL, "with -r: only the files deleted since the last pause of 3 s, as by one rm -r"},
-    [RESTORE_DRY_RUN] = {"dry-run", 0, NULL, "with -r: only list the files and their deletion times"},
-    [RESTORE_VERSION] = {"version", 0, "ID", "restore this version; default: the most recently deleted one"},
-    CLI_OPTIONS,
-};
-
 struct restore {
-    struct cli cli;
-    struct cli_session session;
-    char path[DFS_PATH_BYTES_MAX + 1];
-    uint64_t version;
-    uint64_t since_ms;
     bool recursive;
+    uint64_t since_ms;
     bool only_last;
     bool dry_run;
+    uint64_t version;
+
+    struct cli *cli;
+    char path[DFS_PATH_BYTES_MAX + 1];
     size_t empty;    /* directories */
     size_t existing; /* paths that are left out because they have a current version */
+};
+
+static const struct cli_option options[] = {
+    CLI_FLAG(restore, recursive, "recursive", 'r',
+             "restore all that was deleted under the directory PATH; existing files are kept"),
+    CLI_TIME(restore, since_ms, "since", 0, "TIME",
+             "with -r: only files deleted at or after TIME, such as \"2026-03-01 12:00:00.250\" or 10m (ago)"),
+    CLI_FLAG(restore, only_last, "last", 0,
+             "with -r: only the files deleted since the last pause of 3 s, as by one rm -r"),
+    CLI_FLAG(restore, dry_run, "dry-run", 0, "with -r: only list the files and their deletion times"),
+    CLI_VERSION(restore, version, "version", 0, "ID", "restore this version; default: the most recently deleted one"),
 };
 
 /* Choosing the files ----------------------------------------------------------------------------------------------- */
@@ -110,27 +108,28 @@ static enum dfs_status find(struct restore *restore, struct trash *ret_trash)
 {
     char prefix[DFS_PATH_BYTES_MAX + 1];
     const struct trash_query query = {.prefix = prefix, .path = restore->path, .matches = was_in};
+    struct cli_session *session = &restore->cli->session;
     char *slash;
-    enum dfs_status rc;
+    enum dfs_status status;
 
     memcpy(prefix, restore->path, sizeof prefix);
-    rc = trash_read(&restore->session, &query, ret_trash);
+    status = trash_read(session, &query, ret_trash);
     choose(restore, ret_trash);
-    restore->session.quiet = true;
-    for (bool may_look = rc == DFS_OK;
-         may_look && ret_trash->count + restore->empty == 0 && (slash = strrchr(prefix, '/')) != NULL;) {
+    session->quiet = true;
+    for (bool may_look = status == DFS_OK;
+         may_look && ret_trash->count + restore->empty == 0 && (slash = strrchr(prefix, '/')) != nullptr;) {
         struct trash above;
 
         *slash = '\0';
-        may_look = trash_read(&restore->session, &query, &above) == DFS_OK;
+        may_look = trash_read(session, &query, &above) == DFS_OK;
         trash_close(may_look ? ret_trash : &above);
         if (may_look) {
             *ret_trash = above;
             choose(restore, ret_trash);
         }
     }
-    restore->session.quiet = false;
-    return rc;
+    session->quiet = false;
+    return status;
 }
 
 /* A pause may also have been within one rm -r, so the user learns what stays. */
@@ -154,7 +153,7 @@ static void choose_last(struct restore *restore, struct trash *trash)
 
 static void say_groups(const struct restore *restore, const struct trash *trash)
 {
-    FILE *to = restore->dry_run && !restore->cli.json ? stdout : stderr;
+    FILE *to = restore->dry_run && !restore->cli->json ? stdout : stderr;
     struct removals removals;
 
     removals_init(&removals, trash);
@@ -204,7 +203,7 @@ static void print_files(const struct restore *restore, const struct trash *trash
         char removed[CLI_TIME_BYTES];
         char path[CLI_SHOWN_BYTES];
 
-        if (restore->cli.json)
+        if (restore->cli->json)
             cli_print_json_line(json_pack("{s:s, s:o, s:o}", "path", version->path, "version",
                                           cli_json_number(version->version), "removed_ms",
                                           cli_json_number(version->removed_ms)));
@@ -220,13 +219,13 @@ static void print_folders(const struct restore *restore, const struct trash *tra
         char removed[CLI_TIME_BYTES];
         char path[CLI_SHOWN_BYTES];
 
-        if (folder->is_empty && restore->cli.json)
+        if (folder->is_empty && restore->cli->json)
             cli_print_json_line(json_pack("{s:s+, s:i, s:o*}", "path", folder->path, "/", "version", 0, "removed_ms",
-                                          restore->dry_run ? cli_json_number(folder->removed_ms) : NULL));
+                                          restore->dry_run ? cli_json_number(folder->removed_ms) : nullptr));
         else if (folder->is_empty && restore->dry_run)
             (void)printf("%s  %s/\n", cli_time_exact(folder->removed_ms, removed), cli_shown(folder->path, path));
     }
-    if (restore->empty > 0 && !restore->cli.json)
+    if (restore->empty > 0 && !restore->cli->json)
         (void)printf("%zu empty director%s %srestored\n", restore->empty, restore->empty == 1 ? "y" : "ies",
                      restore->dry_run ? "would be " : "");
 }
@@ -237,7 +236,7 @@ static enum dfs_status restore_chosen(struct restore *restore, const struct tras
 {
     char words[CLI_WORDS_BYTES] = "no deleted files found; see dfs trash ls";
     size_t done = trash->count;
-    enum dfs_status rc = DFS_OK;
+    enum dfs_status status = DFS_OK;
 
     if (restore->existing > 0)
         existing_words(restore, words);
@@ -251,90 +250,65 @@ static enum dfs_status restore_chosen(struct restore *restore, const struct tras
     if (restore->dry_run)
         print_files(restore, trash);
     else
-        rc = trash_restore_tree(&restore->session, &restore->cli, trash, &done);
-    if (rc == DFS_OK)
+        status = trash_restore_tree(restore->cli, trash, &done);
+    if (status == DFS_OK)
         print_folders(restore, trash);
-    if (done > 0 && !restore->cli.json)
-        (void)printf("%zu file%s %srestored\n", done, done == 1 ? "" : "s", restore->dry_run ? "would be " : "");
-    return rc;
+    if (done > 0 && !restore->cli->json)
+        (void)printf("%zu file%s %srestored\n", done, cli_plural(done), restore->dry_run ? "would be " : "");
+    return status;
 }
 
-static enum dfs_status restore_directory(struct restore *restore)
+static enum dfs_status restore_directory(struct cli *cli, struct restore *restore)
 {
-    struct trash trash;
-    enum dfs_status rc = find(restore, &trash);
+    struct trash trash = {};
+    enum dfs_status status = cli_take_folder(cli, cli->operands[0], restore->path);
 
-    if (rc == DFS_OK)
-        trash_warn_of_gaps(&restore->session, restore->path, restore->since_ms);
-    if (rc == DFS_OK && restore->only_last && trash.count > 0)
-        choose_last(restore, &trash);
-    if (rc == DFS_OK)
-        rc = restore_chosen(restore, &trash);
+    restore->cli = cli;
+    if (status == DFS_OK)
+        status = cli_connect(cli, "RESTORE");
+    if (status == DFS_OK)
+        status = find(restore, &trash);
+    if (status == DFS_OK) {
+        trash_warn_of_gaps(&cli->session, restore->path, restore->since_ms);
+        if (restore->only_last && trash.count > 0)
+            choose_last(restore, &trash);
+        status = restore_chosen(restore, &trash);
+    }
     trash_close(&trash);
-    return rc;
+    return status;
 }
 
-static enum dfs_status restore_file(struct restore *restore)
+static enum dfs_status restore_file(struct cli *cli, struct restore *restore)
 {
     struct removed version = {.path = restore->path, .version = restore->version};
-    const struct trash one = {.versions = &version, .count = 1};
-    bool is_found = false;
-    const enum dfs_status rc =
-        backup_name_restore(&restore->session, &restore->cli, restore->path, restore->version, &is_found);
+    const char *path;
+    bool is_backup = false;
     size_t done;
+    enum dfs_status status = cli_take_path(cli, cli->operands[0], &path);
 
-    return is_found ? rc : trash_change(&restore->session, &restore->cli, DFS_CLIENT_RESTORE, &one, &done);
+    if (status == DFS_OK)
+        status = cli_connect(cli, "RESTORE");
+    if (status == DFS_OK)
+        status = backup_name_restore(cli, path, restore->version, &is_backup);
+    if (status != DFS_OK || is_backup)
+        return status;
+    (void)snprintf(restore->path, sizeof restore->path, "%s", path);
+    return trash_change(cli, DFS_CLIENT_RESTORE, &(struct trash){.versions = &version, .count = 1}, &done);
 }
 
-/* Returns an exit code, or -1 to continue. */
-static enum dfs_status take_options(struct restore *restore, int argc, char **argv)
+static enum dfs_status restore_operand(struct cli *cli, struct restore *restore)
 {
-    struct cli *cli = &restore->cli;
-    const char *path;
-    int at;
-    enum dfs_status rc;
-
-    cli_options_init(cli, "restore", restore_list, sizeof restore_list / sizeof restore_list[0]);
-    while ((at = cli_options_next(cli, argc, argv)) >= 0) {
-        restore->recursive = restore->recursive || at == RESTORE_RECURSIVE;
-        restore->dry_run = restore->dry_run || at == RESTORE_DRY_RUN;
-        restore->only_last = restore->only_last || at == RESTORE_LAST;
-        rc = at == RESTORE_VERSION ? cli_read_version(cli, "version", &restore->version)
-             : at == RESTORE_SINCE ? cli_read_time(cli, "since", &restore->since_ms)
-                                   : DFS_OK;
-        if (rc != DFS_OK)
-            return rc;
-    }
-    if (at == DFS_OPTIONS_BAD)
-        return DFS_BAD_USAGE;
-    rc = cli_check_arguments(cli, 1, 1, "argument PATH");
-    if (rc != DFS_OK)
-        return rc;
     if (restore->recursive && restore->version != 0)
         return cli_bad_usage(cli, "--version cannot be used with -r");
     if (restore->only_last && (!restore->recursive || restore->since_ms != 0))
         return cli_bad_usage(cli, "--last requires -r, and cannot be used with --since");
     if (restore->recursive)
-        return cli_take_folder(cli, cli->operands[0], restore->path);
-    if (restore->since_ms != 0 || restore->dry_run)
-        return cli_bad_usage(cli, "--%s requires -r", restore->dry_run ? "dry-run" : "since");
-    rc = cli_take_path(cli, cli->operands[0], &path);
-    if (rc == DFS_OK)
-        (void)snprintf(restore->path, sizeof restore->path, "%s", path);
-    return rc;
+        return restore_directory(cli, restore);
+    if (restore->dry_run)
+        return cli_bad_usage(cli, "--dry-run requires -r");
+    if (restore->since_ms != 0)
+        return cli_bad_usage(cli, "--since requires -r");
+    return restore_file(cli, restore);
 }
 
-enum dfs_status cli_restore(int argc, char **argv)
-{
-    struct restore restore = {.version = 0};
-    enum dfs_status rc = take_options(&restore, argc, argv);
-
-    if (rc != DFS_OK)
-        return rc;
-    rc = cli_session_open(&restore.session, &restore.cli, true, "RESTORE");
-    if (rc != DFS_OK)
-        return rc;
-    rc = restore.recursive ? restore_directory(&restore) : restore_file(&restore);
-    cli_session_close(&restore.session);
-    return rc;
-}
+CLI_COMMAND_WITH(restore, restore_operand, restore, options, .required = {"argument PATH"});

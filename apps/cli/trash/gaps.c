@@ -1,7 +1,7 @@
 #include "apps/cli/trash/gaps.h"
 
+#include "apps/cli/calls.h"
 #include "apps/cli/trash/trash.h"
-#include "core/base/mem.h"
 
 #include <stdio.h>
 
@@ -15,8 +15,8 @@ static bool limits_trash(const struct dfs_usage *quota, const char *path)
 
 static void warn_of_limit(struct cli_session *session, const char *path)
 {
-    struct dfs_quota_page *page = dfs_alloc_zero(sizeof *page);
-    const struct dfs_usage *found = NULL;
+    CLI_OWNED struct dfs_quota_page *page = dfs_alloc_zero(sizeof *page);
+    const struct dfs_usage *found = nullptr;
     char name[CLI_SHOWN_BYTES];
     char size[CLI_SIZE_BYTES];
 
@@ -26,34 +26,25 @@ static void warn_of_limit(struct cli_session *session, const char *path)
         job.id = dfs_start_list_quotas(session->dfs, page->next, page, cli_job_done, &job);
         if (cli_session_end(session, &job, "RESTORE") != DFS_OK)
             break;
-        for (size_t i = 0; i < page->count && found == NULL; i++)
-            found = limits_trash(&page->quotas[i], path) ? &page->quotas[i] : NULL;
-    } while (found == NULL && page->next != 0);
-    if (found != NULL)
+        for (size_t i = 0; i < page->count && found == nullptr; i++)
+            found = limits_trash(&page->quotas[i], path) ? &page->quotas[i] : nullptr;
+    } while (found == nullptr && page->next != 0);
+    if (found != nullptr)
         (void)fprintf(stderr, WARNING "the trash of /%s is limited to %s; see also dfs snapshot list\n",
                       cli_shown(found->name, name), cli_size(found->max_trash_bytes, size));
-    dfs_free(page);
-}
-
-static void take_reach(void *reach_ms, const struct dfs_client_result *result)
-{
-    const struct dfs_m_space_done *space = result->message;
-
-    if (result->status == DFS_OK && result->number == DFS_MSG_SPACE_DONE)
-        *(uint64_t *)reach_ms = space->trash.reach_ms;
 }
 
 void trash_warn_of_gaps(struct cli_session *session, const char *path, uint64_t since_ms)
 {
     char until[CLI_TIME_BYTES];
-    uint64_t reach_ms = 0;
+    CLI_OWNED struct dfs_m_space_done *space = nullptr;
 
     session->quiet = true;
-    if (cli_session_do(session, "RESTORE", DFS_CLIENT_SPACE, NULL, take_reach, &reach_ms) == DFS_OK)
+    if (cli_call_space(session, "RESTORE", nullptr, &space) == DFS_OK)
         warn_of_limit(session, path);
     session->quiet = false;
-    if (reach_ms != 0 && reach_ms >= since_ms)
+    if (space != nullptr && space->trash.reach_ms != 0 && space->trash.reach_ms >= since_ms)
         (void)fprintf(stderr,
                       WARNING "deletions up to %s have expired early to free space; see also dfs snapshot list\n",
-                      cli_time_exact(reach_ms, until));
+                      cli_time_exact(space->trash.reach_ms, until));
 }

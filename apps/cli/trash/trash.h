@@ -40,7 +40,7 @@ struct trash_query {
 /* "a" and "a/b" are in "a", and "ab" is not. Everything is in "". */
 bool trash_is_in(const char *path, const char *removed_path);
 
-/* Returns 0 or the exit code. The caller calls trash_close in both cases. */
+/* A failure is printed. Close the result in any case. */
 enum dfs_status trash_read(struct cli_session *session, const struct trash_query *query, struct trash *ret_trash);
 void trash_close(struct trash *trash);
 
@@ -48,8 +48,8 @@ void trash_close(struct trash *trash);
 void trash_keep(struct removed *all, size_t *count, const bool *keep);
 
 /* Sends DFS_CLIENT_RESTORE or DFS_CLIENT_PURGE for each version, and prints failures and warnings, with --json also
- * the successes. Returns the worst exit code. */
-enum dfs_status trash_change(struct cli_session *session, const struct cli *cli, enum dfs_client_command code,
-                             const struct trash *trash, size_t *ret_done);
+ * the successes. Returns the worst status. */
+enum dfs_status trash_change(struct cli *cli, enum dfs_client_command code, const struct trash *trash,
+                             size_t *ret_done);
 
 #endif

@@ -17,7 +17,7 @@ static int path_to_entry(const void *path, const void *entry)
 
 static struct removed *find(struct removed *all, size_t count, const char *path)
 {
-    return count == 0 ? NULL : bsearch(path, all, count, sizeof *all, path_to_entry);
+    return count == 0 ? nullptr : bsearch(path, all, count, sizeof *all, path_to_entry);
 }
 
 /* Drops the last name of the path. false: it has only one. */
@@ -25,9 +25,9 @@ static bool ascend(char *path)
 {
     char *slash = strrchr(path, '/');
 
-    if (slash != NULL)
+    if (slash != nullptr)
         *slash = '\0';
-    return slash != NULL;
+    return slash != nullptr;
 }
 
 /* Each removal has advanced the time of its directory, so the earliest one that they have noted is the original. */
@@ -39,7 +39,7 @@ static void note_above(struct trash *trash, const struct removed *entry)
     for (uint64_t noted_ns = entry->parent_modified_ns; ascend(path); noted_ns = 0) {
         struct removed *folder = find(trash->folders, trash->folders_count, path);
 
-        if (folder == NULL)
+        if (folder == nullptr)
             continue;
         folder->is_empty = false;
         if (noted_ns != 0 && (folder->modified_ns == 0 || (int64_t)noted_ns < (int64_t)folder->modified_ns))
@@ -53,7 +53,7 @@ size_t trash_survey(struct trash *trash)
     size_t empty = 0;
 
     for (size_t i = 0; i < trash->folders_count; i++)
-        trash->folders[i].is_empty = trash->folders[i].linked == NULL;
+        trash->folders[i].is_empty = trash->folders[i].linked == nullptr;
     for (size_t i = 0; i < trash->count; i++)
         note_above(trash, &trash->versions[i]);
     for (size_t i = 0; i < trash->folders_count; i++)
@@ -71,7 +71,7 @@ bool trash_is_superseded(const struct trash *trash, const struct removed *folder
     do {
         const struct removed *file = find(trash->versions, trash->count, path);
 
-        if (file != NULL && file->removed_ms > folder->removed_ms)
+        if (file != nullptr && file->removed_ms > folder->removed_ms)
             return true;
     } while (ascend(path));
     return false;
@@ -103,7 +103,7 @@ static void start(struct cli_session *session, struct cli_job *job, enum dfs_cli
         request.link = (struct dfs_m_link){.path = dfs_text_of(entry->linked), .to_path = path};
     else if (code == DFS_CLIENT_PURGE && entry->linked_version != 0)
         request.purge = (struct dfs_m_purge){.path = path, .version = entry->version};
-    else if (code == DFS_CLIENT_SET_ATTRIBUTES && entry->modified_ns != 0 && entry->linked == NULL)
+    else if (code == DFS_CLIENT_SET_ATTRIBUTES && entry->modified_ns != 0 && entry->linked == nullptr)
         request.set_attributes = (struct dfs_m_set_attributes){.path = path,
                                                                .kind = DFS_KIND_FOLDER,
                                                                .sets = DFS_SETS_MODIFIED,
@@ -111,19 +111,22 @@ static void start(struct cli_session *session, struct cli_job *job, enum dfs_cli
     else
         job->is_done = true;
     if (!job->is_done)
-        cli_session_start(session, job, code, &request, code == DFS_CLIENT_LINK ? take_link : NULL, entry);
+        cli_session_start(session, job, code, &request, code == DFS_CLIENT_LINK ? take_link : nullptr, entry);
 }
 
 struct run {
     struct cli_session *session;
-    enum dfs_status rc;
+    enum dfs_status status;
     bool is_over; /* after an interruption or an outage */
 };
 
-static void note_exit(struct run *run, enum dfs_status rc)
+static void note_status(struct run *run, enum dfs_status status)
 {
     run->is_over = run->is_over || run->session->interrupts > 0;
-    run->rc = run->is_over && rc == DFS_OK ? DFS_ABORTED : cli_worse(run->rc, rc);
+    if (run->is_over && status == DFS_OK)
+        run->status = DFS_ABORTED;
+    else
+        run->status = cli_worse(run->status, status);
 }
 
 /* A refused link is no failure, because the caller then restores a separate file. */
@@ -138,7 +141,7 @@ static void finish(struct run *run, struct cli_job *job, enum dfs_client_command
         code == DFS_CLIENT_LINK ? !is_outage : status == DFS_NOT_FOUND && code != DFS_CLIENT_RESTORE_FOLDER;
 
     (void)snprintf(what, sizeof what, "TRASH %s", path);
-    note_exit(run, is_harmless || run->is_over ? DFS_OK : cli_session_end(run->session, job, what));
+    note_status(run, is_harmless || run->is_over ? DFS_OK : cli_session_end(run->session, job, what));
     run->is_over = run->is_over || is_outage;
 }
 
@@ -161,7 +164,7 @@ enum dfs_status trash_purge_folders(struct cli_session *session, const struct tr
     struct run run = {.session = session};
 
     send_each(&run, DFS_CLIENT_PURGE_FOLDER, trash->folders, trash->folders_count);
-    return run.rc;
+    return run.status;
 }
 
 /* Restoring -------------------------------------------------------------------------------------------------------- */
@@ -181,7 +184,7 @@ static int links_last(const void *a, const void *b)
 {
     const struct removed *left = a;
     const struct removed *right = b;
-    const int order = (left->linked != NULL) - (right->linked != NULL);
+    const int order = (left->linked != nullptr) - (right->linked != nullptr);
 
     return order != 0 ? order : strcmp(left->path, right->path);
 }
@@ -189,14 +192,14 @@ static int links_last(const void *a, const void *b)
 /* Points all names of a file but one at that one, and moves them to the end. Returns the number of other entries. */
 static size_t plan_links(struct removed *all, size_t count)
 {
-    const struct removed *first = NULL;
+    const struct removed *first = nullptr;
     size_t files = 0;
 
     qsort(all, count, sizeof *all, by_original);
     for (struct removed *at = all; at < all + count; at++) {
-        if (at->linked != NULL)
+        if (at->linked != nullptr)
             continue;
-        if (first != NULL && !dfs_id_is_zero(&at->original) && dfs_id_equal(&at->original, &first->original)) {
+        if (first != nullptr && !dfs_id_is_zero(&at->original) && dfs_id_equal(&at->original, &first->original)) {
             at->linked = first->path;
             at->original = first->file;
         } else {
@@ -208,17 +211,17 @@ static size_t plan_links(struct removed *all, size_t count)
     return files;
 }
 
-static size_t restore_files(struct run *run, const struct cli *cli, struct removed *all, size_t count)
+static size_t restore_files(struct run *run, struct cli *cli, struct removed *all, size_t count)
 {
     size_t done = 0;
 
     if (count > 0 && !run->is_over)
-        note_exit(run, trash_change(run->session, cli, DFS_CLIENT_RESTORE,
-                                    &(struct trash){.versions = all, .count = count}, &done));
+        note_status(run,
+                    trash_change(cli, DFS_CLIENT_RESTORE, &(struct trash){.versions = all, .count = count}, &done));
     return done;
 }
 
-static size_t restore_links(struct run *run, const struct cli *cli, struct removed *all, size_t count)
+static size_t restore_links(struct run *run, struct cli *cli, struct removed *all, size_t count)
 {
     size_t refused = 0;
 
@@ -241,11 +244,10 @@ static size_t restore_links(struct run *run, const struct cli *cli, struct remov
     return count - refused + separate;
 }
 
-enum dfs_status trash_restore_tree(struct cli_session *session, const struct cli *cli, const struct trash *trash,
-                                   size_t *ret_done)
+enum dfs_status trash_restore_tree(struct cli *cli, const struct trash *trash, size_t *ret_done)
 {
     struct removed *plan = dfs_alloc_zero_array(trash->count + 1, sizeof *plan); /* borrows the texts */
-    struct run run = {.session = session};
+    struct run run = {.session = &cli->session};
 
     for (size_t i = 0; i < trash->count; i++)
         plan[i] = trash->versions[i];
@@ -254,8 +256,8 @@ enum dfs_status trash_restore_tree(struct cli_session *session, const struct cli
     send_each(&run, DFS_CLIENT_RESTORE_FOLDER, trash->folders, trash->folders_count);
     *ret_done = restore_files(&run, cli, plan, files);
     *ret_done += restore_links(&run, cli, plan + files, trash->count - files);
-    if (run.rc == DFS_OK)
+    if (run.status == DFS_OK)
         send_each(&run, DFS_CLIENT_SET_ATTRIBUTES, trash->folders, trash->folders_count);
     dfs_free(plan);
-    return run.rc;
+    return run.status;
 }
