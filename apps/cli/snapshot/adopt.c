@@ -34,7 +34,7 @@ static enum dfs_status find_common(const struct mirror *mirror, struct common *c
 {
     enum dfs_status status = tree_snapshots(&mirror->store.remote, mirror->store.path, &common->theirs);
     struct copies copies = {.at = NULL};
-    json_t *state = NULL;
+    json_auto_t *state = NULL;
 
     if (status == DFS_OK)
         status = tree_snapshots(&mirror->how.remote, NULL, &common->all);
@@ -58,7 +58,6 @@ static enum dfs_status find_common(const struct mirror *mirror, struct common *c
         for (size_t i = 0; i < common->theirs.count; i++)
             if (common->theirs.at[i].created_ms == at->created_ms && is_mark(&common->theirs.at[i], mirror))
                 consider(common, at, &common->theirs.at[i], at->created_ms);
-    json_decref(state);
     dfs_free(copies.at);
     return status == DFS_NOT_FOUND ? DFS_OK : status;
 }
@@ -107,9 +106,9 @@ static enum dfs_status mark_common(const struct mirror *mirror, struct tree_run 
 
     if (remote_call(remote, DFS_CLIENT_SET_SNAPSHOT, &mark, NULL, NULL) != DFS_OK)
         return DFS_OK;
-    enum dfs_status rc = tree_snapshots(remote, mirror->store.path, &list) == DFS_OK
-                             ? DFS_OK
-                             : fault_report("MIRROR", mirror->store.path);
+    enum dfs_status status = tree_snapshots(remote, mirror->store.path, &list) == DFS_OK
+                                 ? DFS_OK
+                                 : fault_report("MIRROR", mirror->store.path);
 
     for (size_t i = 0; i < list.count; i++) {
         const struct dfs_sync_tree tree = tree_snapshot_tree(DFS_SITE_SECOND, mirror->store.path, &list.at[i]);
@@ -126,12 +125,12 @@ static enum dfs_status mark_common(const struct mirror *mirror, struct tree_run 
     run.policy.guard = DFS_GUARD_NONE;
     run.policy.reads_all = false;
     run.policy.undo = NULL;
-    if (rc == DFS_OK && (rc = tree_run(&run)) == DFS_OK && tree_run_changes(&run) > 0)
-        rc = cli_fail("MIRROR", DFS_PRECONDITION_FAILED, "another program wrote to the target during the run");
-    if (rc != DFS_OK && mark.deletes != 0)
+    if (status == DFS_OK && (status = tree_run(&run)) == DFS_OK && tree_run_changes(&run) > 0)
+        status = cli_fail("MIRROR", DFS_PRECONDITION_FAILED, "another program wrote to the target during the run");
+    if (status != DFS_OK && mark.deletes != 0)
         (void)remote_call(remote, DFS_CLIENT_SET_SNAPSHOT, &mark, NULL, NULL);
     tree_snapshots_close(&list);
-    return rc;
+    return status;
 }
 
 enum dfs_status mirror_adopt(struct mirror *mirror)
@@ -146,7 +145,7 @@ enum dfs_status mirror_adopt(struct mirror *mirror)
     struct common common = {.newest_ms = snapshot->created_ms};
     struct tree_run run = mirror->how;
     struct dfs_sync_policy *policy = &run.policy;
-    enum dfs_status rc =
+    enum dfs_status status =
         policy->repairs || find_common(mirror, &common) == DFS_OK ? DFS_OK : fault_report("MIRROR", mirror->store.path);
 
     (void)dfs_tree_path(mirror->store.path, ".dfs-staging", mirror->store.staging);
@@ -167,15 +166,15 @@ enum dfs_status mirror_adopt(struct mirror *mirror)
                       "dfs: mirror: warning: the source has changed since the snapshot \"%s\"; for the rest, take "
                       "another and repeat the command\n",
                       dfs_quote_text(snapshot->name).text);
-    if (rc == DFS_OK) {
-        rc = tree_run(&run);
+    if (status == DFS_OK) {
+        status = tree_run(&run);
         print_result(mirror, &run, snapshot);
     }
-    if (rc == DFS_OK && policy->removes && !mirror->is_dry && (run.view.has_changed || common.source != snapshot))
-        rc = mark_common(mirror, run, snapshot->created_ms);
-    if (rc == DFS_OK && mirror->verifies)
-        rc = mirror_verify(mirror, snapshot, policy->trees[DFS_TARGET], snapshot->name);
+    if (status == DFS_OK && policy->removes && !mirror->is_dry && (run.view.has_changed || common.source != snapshot))
+        status = mark_common(mirror, run, snapshot->created_ms);
+    if (status == DFS_OK && mirror->verifies)
+        status = mirror_verify(mirror, snapshot, policy->trees[DFS_TARGET], snapshot->name);
     tree_snapshots_close(&common.all);
     tree_snapshots_close(&common.theirs);
-    return rc;
+    return status;
 }

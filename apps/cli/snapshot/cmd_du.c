@@ -1,8 +1,7 @@
 /* dfs snapshot du: the bytes that each snapshot has and the next one lacks. The live tree follows the newest. */
-#include "apps/cli/snapshot/commands.h"
+#include "apps/cli/calls.h"
 #include "apps/cli/snapshot/subject.h"
 #include "core/base/map.h"
-#include "core/base/mem.h"
 #include "core/base/minmax.h"
 
 struct inode {
@@ -16,15 +15,14 @@ struct inode {
 struct usage {
     struct dfs_map inodes;
     struct inode *last;
-    struct dfs_spans_list *spans;
-    uint64_t offset, bytes, files;
+    uint64_t bytes, files;
 };
 
 static struct inode *inode_of(struct usage *usage, uint64_t entry)
 {
     struct inode *inode = dfs_map_find(&usage->inodes, &entry);
 
-    if (inode == NULL) {
+    if (inode == nullptr) {
         *(inode = dfs_alloc(sizeof *inode)) = (struct inode){entry, .next = usage->last};
         dfs_map_insert(&usage->inodes, usage->last = inode);
     }
@@ -48,37 +46,48 @@ static void note_change(struct tree_run *run, const struct dfs_sync_report *repo
     inode->has_holes = report->target->has_holes;
 }
 
-static void take_spans(void *ctx, const struct dfs_client_result *result)
+/* Returns the offset of the next page. */
+static uint64_t add_spans(struct dfs_spans_list *spans, const struct dfs_m_extents_page *page)
 {
-    const struct dfs_m_extents_page *page = result->message;
-    struct usage *usage = ctx;
-
     for (uint32_t i = 0; i < page->spans_count; i++)
-        dfs_spans_add(usage->spans, page->spans[i].from, page->spans[i].to);
-    usage->offset = page->next;
+        dfs_spans_add(spans, page->spans[i].from, page->spans[i].to);
+    return page->next;
 }
 
-static enum dfs_status count_inode(const struct remote *remote, struct usage *usage, const struct inode *inode)
+static const struct dfs_w_source *successor_of(const struct inode *inode)
 {
+    if (!dfs_id_is_zero(&inode->moved.file))
+        return &inode->moved;
+    if (inode->names_left > 0)
+        return &inode->old;
+    return &inode->replacement;
+}
+
+static enum dfs_status count_inode(const struct tree_run *run, struct usage *usage, const struct inode *inode)
+{
+    struct cli_session *session = run->remote.session;
     const struct dfs_w_source *old = &inode->old;
-    const struct dfs_w_source *now = !dfs_id_is_zero(&inode->moved.file) ? &inode->moved
-                                     : inode->names_left > 0             ? old
-                                                                         : &inode->replacement;
-    struct dfs_spans_list lost = {.at = NULL};
-    struct dfs_spans_list data = {.at = NULL};
+    const struct dfs_w_source *now = successor_of(inode);
+    CLI_OWNED struct dfs_m_extents_page *page = nullptr;
+    struct dfs_spans_list lost = {.at = nullptr};
+    struct dfs_spans_list data = {.at = nullptr};
+    char what[DFS_PATH_BYTES_MAX + 16];
     enum dfs_status status = DFS_OK;
 
     if (dfs_id_equal(&old->file, &now->file))
         return DFS_OK;
-    for (usage->spans = &lost, usage->offset = 0;
-         status == DFS_OK && usage->offset < dfs_min(old->length, now->length);)
-        status = remote_call(remote, DFS_CLIENT_COMPARE, &(struct dfs_m_compare){old->file, now->file, usage->offset},
-                             take_spans, usage);
+    (void)snprintf(what, sizeof what, "%s %s", run->verb, run->shown);
+    for (uint64_t offset = 0; status == DFS_OK && offset < dfs_min(old->length, now->length);) {
+        status = cli_call_compare(session, what, &(struct dfs_m_compare){old->file, now->file, offset}, &page);
+        if (status == DFS_OK)
+            offset = add_spans(&lost, page);
+    }
     dfs_spans_add(&lost, now->length, old->length);
-    for (usage->spans = &data, usage->offset = 0; status == DFS_OK && inode->has_holes && usage->offset < old->length;)
-        status = remote_call(remote, DFS_CLIENT_EXTENTS,
-                             &(struct dfs_m_extents){old->file, DFS_SPANS_DATA, usage->offset}, take_spans, usage);
-    usage->spans = NULL;
+    for (uint64_t offset = 0; status == DFS_OK && inode->has_holes && offset < old->length;) {
+        status = cli_call_extents(session, what, &(struct dfs_m_extents){old->file, DFS_SPANS_DATA, offset}, &page);
+        if (status == DFS_OK)
+            offset = add_spans(&data, page);
+    }
     if (inode->has_holes)
         dfs_spans_intersect(&lost, &data);
     usage->bytes += dfs_spans_bytes(&lost);
@@ -91,7 +100,7 @@ static enum dfs_status count_inode(const struct remote *remote, struct usage *us
 static enum dfs_status measure(struct tree_run run, const struct tree_snapshot *snapshot,
                                const struct tree_snapshot *next)
 {
-    struct usage usage = {.last = NULL};
+    struct usage usage = {.last = nullptr};
     char size[CLI_SIZE_BYTES];
     char shown[CLI_SHOWN_BYTES];
 
@@ -100,36 +109,34 @@ static enum dfs_status measure(struct tree_run run, const struct tree_snapshot *
     run.policy.trees[DFS_TARGET] = tree_snapshot_tree(DFS_SITE_FIRST, run.shown, snapshot);
     run.report = note_change;
     run.ctx = &usage;
-    enum dfs_status rc = tree_run(&run);
+    enum dfs_status status = tree_run(&run);
 
-    for (struct inode *inode; (inode = usage.last) != NULL; dfs_free(inode)) {
+    for (struct inode *inode; (inode = usage.last) != nullptr; dfs_free(inode)) {
         usage.last = inode->next;
-        if (rc == DFS_OK && count_inode(&run.remote, &usage, inode) != DFS_OK)
-            rc = fault_report(run.verb, run.shown);
+        if (status == DFS_OK)
+            status = count_inode(&run, &usage, inode);
     }
     dfs_map_close(&usage.inodes);
-    if (rc == DFS_OK && run.json)
+    if (status == DFS_OK && run.json)
         cli_print_json_line(json_pack("{s:s, s:o, s:o}", "name", snapshot->name, "bytes", cli_json_number(usage.bytes),
                                       "files", cli_json_number(usage.files)));
-    else if (rc == DFS_OK)
+    else if (status == DFS_OK)
         (void)printf("%10s  %8llu  %s\n", cli_size(usage.bytes, size), (unsigned long long)usage.files,
                      cli_shown(snapshot->name, shown));
-    return rc;
+    return status;
 }
 
-static enum dfs_status measure_all(struct subject *subject, struct tree_run *run)
+static enum dfs_status run_du(struct cli *cli)
 {
-    const struct tree_snapshots *list = &subject->snapshots;
-    enum dfs_status rc = DFS_OK;
+    [[gnu::cleanup(subject_close)]] struct subject subject = {};
+    const struct tree_snapshots *list = &subject.snapshots;
+    enum dfs_status status = subject_open(&subject, cli, "DU");
 
-    if (!run->json)
+    if (status == DFS_OK && !cli->json)
         (void)printf("%10s  %8s  %s\n", "SIZE", "FILES", "SNAPSHOT");
-    for (size_t i = 0; rc == DFS_OK && i < list->count; i++)
-        rc = measure(*run, &list->at[i], i + 1 < list->count ? &list->at[i + 1] : NULL);
-    return rc;
+    for (size_t i = 0; status == DFS_OK && i < list->count; i++)
+        status = measure(subject.run, &list->at[i], i + 1 < list->count ? &list->at[i + 1] : nullptr);
+    return status;
 }
 
-enum dfs_status cli_snapshot_du(int argc, char **argv)
-{
-    return subject_run(&(struct subject){"snapshot du", "DU", {"argument DIR"}, 1, .run = measure_all}, argc, argv);
-}
+CLI_COMMAND(snapshot_du, run_du, .required = {"argument DIR"});

@@ -92,12 +92,11 @@ static enum dfs_status renew(struct lease *lease, bool releases)
 {
     const dfs_time_ns began = dfs_real_mono();
     char host[HOST_BYTES];
-    json_t *lock =
+    json_auto_t *lock =
         json_pack("{s:s, s:i, s:O?}", "host", this_host(host), "pid", releases ? 0 : getpid(), "value", lease->value);
     const enum dfs_status status = json_file_write(&lease->remote, &lease->file, lock);
 
     lease->renewed_at = status == DFS_OK ? began : lease->renewed_at;
-    json_decref(lock);
     return status;
 }
 
@@ -144,14 +143,13 @@ enum dfs_status lease_take(struct lease *lease)
 
     /* A killed holder's last renewal may still arrive. */
     for (int tries = 0; tries < 2 && is_free && status == DFS_LOCKED; tries++) {
-        json_t *lock;
+        json_auto_t *lock = NULL;
 
         status = wait_until_free(lease, &lock);
         is_free = status == DFS_OK;
         json_decref(lease->value);
         lease->value = json_incref(json_object_get(lock, "value"));
         status = is_free ? renew(lease, false) : status;
-        json_decref(lock);
     }
     return status;
 }

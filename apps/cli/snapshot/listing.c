@@ -1,14 +1,12 @@
 #include "apps/cli/snapshot/listing.h"
 
-#include "apps/cli/admin/servers.h"
 #include "core/base/mem.h"
 
+#include <stdio.h>
 #include <string.h>
 
-/* Fills either `list` or `schedules`. */
 struct pages {
     struct tree_snapshots *list;
-    json_t *schedules;
     bool may_be_removed;
     bool more;
     uint64_t after;
@@ -36,28 +34,15 @@ static void add_snapshot(struct tree_snapshots *list, const struct dfs_w_snapsho
     (void)snprintf(snapshot->holder, sizeof snapshot->holder, "%.*s", (int)kept.holder.count, kept.holder.at);
 }
 
-static json_t *schedule_json(const struct dfs_w_schedule *listed)
-{
-    return json_pack("{s:o, s:o, s:o, s:o, s:o?}", "path", cli_json_text(&listed->path), "name",
-                     cli_json_text(&listed->name), "every_ms", cli_json_number(listed->every_ms), "keep_ms",
-                     cli_json_number(listed->keep_ms), "failure",
-                     listed->failure.count > 0 ? cli_json_text(&listed->failure) : NULL);
-}
-
 static void take_page(void *ctx, const struct dfs_client_result *result)
 {
     const struct dfs_m_snapshots_page *page = result->message;
     struct pages *pages = ctx;
 
-    if (pages->list != NULL) {
-        pages->list->cluster = page->cluster;
-        for (uint32_t i = 0; i < page->snapshots_count; i++)
-            add_snapshot(pages->list, &page->snapshots[i],
-                         i < page->retentions_count ? page->retentions[i] : (struct dfs_w_retention){.holder.at = ""});
-    } else {
-        for (uint32_t i = 0; i < page->schedules_count; i++)
-            (void)json_array_append_new(pages->schedules, schedule_json(&page->schedules[i]));
-    }
+    pages->list->cluster = page->cluster;
+    for (uint32_t i = 0; i < page->snapshots_count; i++)
+        add_snapshot(pages->list, &page->snapshots[i],
+                     i < page->retentions_count ? page->retentions[i] : (struct dfs_w_retention){.holder.at = ""});
     pages->more = page->more != 0;
     pages->after = page->after;
     (void)snprintf(pages->after_name, sizeof pages->after_name, "%.*s", (int)page->after_name.count,
@@ -71,7 +56,6 @@ static enum dfs_status read_pages(const struct remote *remote, const char *direc
     do {
         const struct dfs_m_snapshots request = {.path = dfs_text_of(directory != NULL ? directory : ""),
                                                 .is_all = directory == NULL,
-                                                .of_schedules = pages->list == NULL,
                                                 .may_be_removed = pages->may_be_removed,
                                                 .after = pages->after,
                                                 .after_name = dfs_text_of(pages->after_name)};
@@ -132,9 +116,4 @@ void tree_snapshots_keep_own(struct tree_snapshots *list, const char *directory)
             dfs_free(list->at[i].path);
     }
     list->count = count;
-}
-
-enum dfs_status tree_schedules(const struct remote *remote, const char *directory, json_t *array)
-{
-    return read_pages(remote, directory, &(struct pages){.schedules = array, .may_be_removed = true});
 }

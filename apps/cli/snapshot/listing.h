@@ -1,8 +1,11 @@
-/* listing.h - the snapshots and schedules of a directory, which the server sends in pages. */
+/* listing.h - the snapshots of a directory, which the server sends in pages. */
 #ifndef DFS_APPS_CLI_SNAPSHOT_LISTING_H
 #define DFS_APPS_CLI_SNAPSHOT_LISTING_H
 
 #include "apps/cli/sync/remote.h"
+
+/* The snapshot that dfs snapshot restore takes first has this name, a hyphen and a number. */
+#define RESTORE_UNDO_NAME "before-restore"
 
 struct tree_snapshot {
     char name[DFS_SNAPSHOT_NAME_BYTES_MAX + 1];
@@ -47,8 +50,5 @@ static inline struct dfs_sync_tree tree_snapshot_tree(enum dfs_site site, const 
     return (struct dfs_sync_tree){
         site, path, .past = {snapshot != NULL ? snapshot->tick : 0, .folder = snapshot != NULL ? snapshot->folder : 0}};
 }
-
-/* Appends an object for each schedule to `array`. `directory` is as above. */
-enum dfs_status tree_schedules(const struct remote *remote, const char *directory, json_t *array);
 
 #endif

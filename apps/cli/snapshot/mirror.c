@@ -1,7 +1,6 @@
 /* Which snapshots a mirror copies, verifies and removes. */
 #include "apps/cli/snapshot/mirror.h"
 
-#include "apps/cli/snapshot/commands.h"
 #include "apps/cli/snapshot/earlier.h"
 #include "core/base/mem.h"
 #include "net_real/real.h"
@@ -27,7 +26,7 @@ static bool is_same_directory(const struct mirror *mirror, const char *path)
 
 static enum dfs_status load_copies(struct mirror *mirror)
 {
-    json_t *state;
+    json_auto_t *state = NULL;
     enum dfs_status status = mirror->store.ops->load(&mirror->store, &state);
     const char *source = json_string_value(json_object_get(state, "directory"));
     char room[DFS_TREE_PATH_BYTES];
@@ -41,7 +40,6 @@ static enum dfs_status load_copies(struct mirror *mirror)
     if (status == DFS_OK && state == NULL && mirror->must_exist)
         status =
             fault_set(DFS_NOT_FOUND, "the target is no mirror yet; mount its disk, or start one without --existing");
-    json_decref(state);
     for (size_t i = mirror->copies.count; (status == DFS_OK || status == DFS_NOT_FOUND) && i-- > 0;)
         if ((status = mirror->store.ops->find(&mirror->store, mirror->copies.at[i].name, &tree, room)) ==
             DFS_NOT_FOUND) {
@@ -56,7 +54,7 @@ static enum dfs_status load_copies(struct mirror *mirror)
 /* An ancestor's snapshot of a work area is no copy, though it may have the name of one. */
 enum dfs_status mirror_snapshots(struct mirror *mirror)
 {
-    json_t *state = NULL;
+    json_auto_t *state = NULL;
 
     tree_snapshots_close(&mirror->snapshots);
     enum dfs_status status = tree_snapshots(&mirror->how.remote, mirror->directory, &mirror->snapshots);
@@ -66,7 +64,6 @@ enum dfs_status mirror_snapshots(struct mirror *mirror)
     mirror->is_of_copies = state != NULL;
     if (state != NULL)
         tree_snapshots_keep_own(&mirror->snapshots, mirror->directory);
-    json_decref(state);
     return status;
 }
 
@@ -173,26 +170,26 @@ static enum dfs_status verify(struct mirror *mirror)
 {
     char room[DFS_TREE_PATH_BYTES];
     struct dfs_sync_tree tree;
-    enum dfs_status rc = DFS_OK;
+    enum dfs_status status = DFS_OK;
     bool has_verified = false;
 
-    for (size_t i = mirror->copies.count; rc == DFS_OK && i-- > 0;) {
+    for (size_t i = mirror->copies.count; status == DFS_OK && i-- > 0;) {
         struct copy *copy = &mirror->copies.at[i];
         const struct tree_snapshot *snapshot = copy->is_incomplete ? NULL : copy_original(copy, &mirror->snapshots);
 
         if (snapshot != NULL &&
             (has_verified ? strcmp(snapshot->name, mirror->only) == 0 : is_chosen(mirror, snapshot->name)) &&
             mirror->store.ops->find(&mirror->store, copy->name, &tree, room) == DFS_OK) {
-            rc = mirror_verify(mirror, snapshot, tree, copy->name);
+            status = mirror_verify(mirror, snapshot, tree, copy->name);
             has_verified = true;
         }
-        copy->is_confirmed &= rc == DFS_OK;
+        copy->is_confirmed &= status == DFS_OK;
     }
     if (!has_verified)
         return cli_fail("VERIFY", DFS_NOT_FOUND, "the source no longer has any snapshot that was copied; create one");
-    if (rc != DFS_OK)
+    if (status != DFS_OK)
         (void)mirror_save(mirror);
-    return rc;
+    return status;
 }
 
 /* Both this host's clock and the source's must say so, because either may be wrong. */
@@ -212,23 +209,24 @@ static enum dfs_status expire(struct mirror *mirror)
 {
     struct copies *copies = &mirror->copies;
     size_t end = copies->count;
-    enum dfs_status rc = DFS_OK;
+    enum dfs_status status = DFS_OK;
 
     while (end > 0 && !begins_with(copies->at[end - 1].name, mirror->only))
         end--;
-    for (size_t i = 0; mirror->keep_ms > 0 && rc == DFS_OK && i + 1 < end && !remote_is_stopped(&mirror->how.remote);) {
+    for (size_t i = 0;
+         mirror->keep_ms > 0 && status == DFS_OK && i + 1 < end && !remote_is_stopped(&mirror->how.remote);) {
         const struct copy copy = copies->at[i];
 
         if (!begins_with(copy.name, mirror->only) || !has_expired(mirror, &copy) ||
             (copies->at[end - 1].is_incomplete && !copy.is_incomplete) ||
             copies_nearest(copies, &mirror->snapshots, UINT64_MAX) == &copies->at[i]) {
             i++;
-        } else if ((rc = mirror_drop(mirror, &copies->at[i])) == DFS_OK) {
+        } else if ((status = mirror_drop(mirror, &copies->at[i])) == DFS_OK) {
             mirror_print(mirror, mirror->is_dry ? "would_remove" : "removed", copy.name);
             end--;
         }
     }
-    return rc;
+    return status;
 }
 
 /* Whether anything has changed in a cluster's work area since the last run finished. */
@@ -262,16 +260,16 @@ static enum dfs_status copy_missing(struct mirror *mirror)
     for (; next != NULL; next = next_missing(mirror, last_tick, failed_tick)) {
         const struct copy tried = {
             .cluster = mirror->snapshots.cluster, .tick = next->tick, .created_ms = next->created_ms};
-        const enum dfs_status rc = mirror_copy(mirror, next);
+        const enum dfs_status status = mirror_copy(mirror, next);
 
-        if (rc != DFS_OK && (!mirror->may_skip || failed_tick != 0))
-            return rc;
+        if (status != DFS_OK && (!mirror->may_skip || failed_tick != 0))
+            return status;
         if (mirror_snapshots(mirror) != DFS_OK)
             return fault_report("MIRROR", mirror->directory);
-        if (rc != DFS_OK && copy_original(&tried, &mirror->snapshots) == NULL && mirror_newest(mirror) != NULL &&
+        if (status != DFS_OK && copy_original(&tried, &mirror->snapshots) == NULL && mirror_newest(mirror) != NULL &&
             (next_missing(mirror, last_tick, 0) != NULL || mirror->copies.count > 0))
             (void)fprintf(stderr, "dfs: mirror: warning: that snapshot was deleted or has expired, and is skipped\n");
-        else if (rc != DFS_OK && next_missing(mirror, last_tick, failed_tick = tried.tick) != mirror_newest(mirror))
+        else if (status != DFS_OK && next_missing(mirror, last_tick, failed_tick = tried.tick) != mirror_newest(mirror))
             break;
     }
     if (failed_tick != 0 || mirror->copies.count == 0)
@@ -283,25 +281,30 @@ static enum dfs_status copy_missing(struct mirror *mirror)
 enum dfs_status mirror_run(struct mirror *mirror)
 {
     struct store *store = &mirror->store;
-    json_t *empty = copies_encode(&mirror->copies, mirror->directory);
+    json_auto_t *empty = copies_encode(&mirror->copies, mirror->directory);
     const bool is_locked =
         load_copies(mirror) == DFS_OK &&
         (mirror->is_dry || (store->ops->lock(store, empty) == DFS_OK && load_copies(mirror) == DFS_OK));
-    enum dfs_status rc = is_locked ? DFS_OK : fault_report("MIRROR", store->path);
+    enum dfs_status status = is_locked ? DFS_OK : fault_report("MIRROR", store->path);
 
     earlier_take_over_work(&mirror->copies, store->lease.value);
-    rc = rc == DFS_OK && !may_be_refused(mirror) ? expire(mirror) : rc;
-    rc = rc == DFS_OK ? copy_missing(mirror) : rc;
-    for (size_t i = 0; rc == DFS_OK && i < mirror->copies.count; i++)
-        rc = mirror->copies.at[i].is_incomplete && !mirror->copies.at[i].is_loaded ? DFS_IO : DFS_OK;
-    rc = rc == DFS_OK && mirror->verifies ? verify(mirror) : rc;
-    rc = rc == DFS_OK ? expire(mirror) : rc;
-    if (lease_release(&store->lease) != DFS_OK && rc == DFS_OK)
-        rc = fault_report("MIRROR", store->path);
+    if (status == DFS_OK && !may_be_refused(mirror))
+        status = expire(mirror);
+    if (status == DFS_OK)
+        status = copy_missing(mirror);
+    for (size_t i = 0; status == DFS_OK && i < mirror->copies.count; i++) {
+        if (mirror->copies.at[i].is_incomplete && !mirror->copies.at[i].is_loaded)
+            status = DFS_IO;
+    }
+    if (status == DFS_OK && mirror->verifies)
+        status = verify(mirror);
+    if (status == DFS_OK)
+        status = expire(mirror);
+    if (lease_release(&store->lease) != DFS_OK && status == DFS_OK)
+        status = fault_report("MIRROR", store->path);
     if (store->fd >= 0)
         (void)close(store->fd);
     tree_snapshots_close(&store->copies);
     dfs_free(mirror->copies.at);
-    json_decref(empty);
-    return rc;
+    return status;
 }

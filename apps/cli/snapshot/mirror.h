@@ -34,7 +34,7 @@ const struct tree_snapshot *mirror_newest(const struct mirror *mirror);
 /* The one that --adopt and --repair use, or NULL. It is no undo snapshot, unless --only names that. */
 const struct tree_snapshot *mirror_to_adopt(const struct mirror *mirror);
 
-/* All these return the exit code. This one copies the missing snapshots, verifies, and removes expired copies. */
+/* All these print their failures. This one copies the missing snapshots, verifies, and removes expired copies. */
 enum dfs_status mirror_run(struct mirror *mirror);
 /* adopt.c: the target is an ordinary directory. */
 enum dfs_status mirror_adopt(struct mirror *mirror);
@@ -42,10 +42,11 @@ enum dfs_status mirror_adopt(struct mirror *mirror);
 /* mirror_copy.c */
 enum dfs_status mirror_save(struct mirror *mirror);
 enum dfs_status mirror_drop(struct mirror *mirror, const struct copy *copy);
-enum dfs_status mirror_copy(struct mirror *mirror,
-                            const struct tree_snapshot *snapshot); /* an incomplete copy gives 0 too */
-enum dfs_status mirror_reset(struct mirror *mirror,
-                             const struct copy *copy); /* makes a cluster's work area equal to it */
+/* It also succeeds with an incomplete copy. */
+enum dfs_status mirror_copy(struct mirror *mirror, const struct tree_snapshot *snapshot);
+/* Makes a cluster's work area equal to the copy. */
+enum dfs_status mirror_reset(struct mirror *mirror, const struct copy *copy);
+/* The answer is no if the copy differs. */
 enum dfs_status mirror_verify(struct mirror *mirror, const struct tree_snapshot *snapshot, struct dfs_sync_tree copy,
                               const char *name);
 void mirror_print(const struct mirror *mirror, const char *event, const char *name);

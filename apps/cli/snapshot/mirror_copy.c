@@ -34,20 +34,20 @@ void mirror_print(const struct mirror *mirror, const char *event, const char *na
 
 enum dfs_status mirror_save(struct mirror *mirror)
 {
-    json_t *state = copies_encode(&mirror->copies, mirror->directory);
-    const enum dfs_status rc = mirror->is_dry ? DFS_OK : check(mirror, mirror->store.ops->save(&mirror->store, state));
+    if (mirror->is_dry)
+        return DFS_OK;
+    json_auto_t *state = copies_encode(&mirror->copies, mirror->directory);
 
-    json_decref(state);
-    return rc;
+    return check(mirror, mirror->store.ops->save(&mirror->store, state));
 }
 
 enum dfs_status mirror_drop(struct mirror *mirror, const struct copy *copy)
 {
-    const enum dfs_status rc =
+    const enum dfs_status status =
         mirror->is_dry ? DFS_OK : check(mirror, mirror->store.ops->remove(&mirror->store, copy->name));
 
-    if (rc != DFS_OK)
-        return rc;
+    if (status != DFS_OK)
+        return status;
     DFS_ASSERT(mirror->copies.at != NULL);
     copies_drop(&mirror->copies, (size_t)(copy - mirror->copies.at));
     return mirror_save(mirror);
@@ -117,9 +117,9 @@ enum dfs_status mirror_reset(struct mirror *mirror, const struct copy *copy)
     run.policy.revives = run.policy.shares_all = true;
     if (run.policy.trees[DFS_SOURCE].site == DFS_SITE_NONE)
         return check(mirror, DFS_NOT_FOUND);
-    const enum dfs_status rc = run_in_work_area(mirror, &run, RESETTING);
+    const enum dfs_status status = run_in_work_area(mirror, &run, RESETTING);
 
-    return rc != DFS_OK || run.view.counts[DFS_SYNC_OMITTED] > 0 ? DFS_IO : end_work(mirror, copy->name);
+    return status != DFS_OK || run.view.counts[DFS_SYNC_OMITTED] > 0 ? DFS_IO : end_work(mirror, copy->name);
 }
 
 /* Publishing ------------------------------------------------------------------------------------------------------- */
@@ -206,14 +206,14 @@ static enum dfs_status publish(struct mirror *mirror, const struct tree_snapshot
 
 /* A cluster's work area continues from its last copy, unless only a shared snapshot can tell what that has. */
 static const struct copy *choose_base(struct mirror *mirror, const struct tree_snapshot *snapshot,
-                                      enum dfs_status *ret_rc)
+                                      enum dfs_status *ret_status)
 {
     const struct copies *copies = &mirror->copies;
     const struct copy *shared = copies_nearest(copies, &mirror->snapshots, snapshot->tick);
     const struct copy *last = copies_named(copies, copies->tree);
 
     if (last != NULL && copies->working == 0 && !last->is_confirmed)
-        *ret_rc = mirror_reset(mirror, shared);
+        *ret_status = mirror_reset(mirror, shared);
     last = copies_named(copies, copies->tree);
     if (last != NULL && (!is_local(mirror) || last->is_incomplete))
         return last;
@@ -241,8 +241,8 @@ enum dfs_status mirror_copy(struct mirror *mirror, const struct tree_snapshot *s
     struct dfs_sync_tree donors[DONORS_MAX];
     struct tree_run run = mirror->how;
     struct dfs_sync_policy *policy = &run.policy;
-    enum dfs_status rc = DFS_OK;
-    const struct copy *base = choose_base(mirror, snapshot, &rc);
+    enum dfs_status status = DFS_OK;
+    const struct copy *base = choose_base(mirror, snapshot, &status);
     const struct tree_snapshot *shared =
         base != NULL && !base->is_incomplete ? copy_original(base, &mirror->snapshots) : NULL;
 
@@ -257,18 +257,19 @@ enum dfs_status mirror_copy(struct mirror *mirror, const struct tree_snapshot *s
     policy->copies = donors;
     for (size_t i = mirror->copies.count; i-- > 0 && policy->copies_count < DONORS_MAX; policy->copies_count++)
         donors[policy->copies_count] = tree_of(mirror, &mirror->copies.at[i], rooms[policy->copies_count]);
-    if (rc == DFS_OK && (!mirror->is_dry || (!is_local(mirror) && snapshot == mirror_newest(mirror))))
-        rc = run_in_work_area(mirror, &run, snapshot->tick);
+    if (status == DFS_OK && (!mirror->is_dry || (!is_local(mirror) && snapshot == mirror_newest(mirror))))
+        status = run_in_work_area(mirror, &run, snapshot->tick);
     mirror->may_skip = run.view.status == DFS_NO_SPACE || run.view.status == DFS_NOT_FOUND;
-    if (rc == DFS_OK && !mirror->is_dry)
+    if (status == DFS_OK && !mirror->is_dry)
         count_changes(&run);
-    if (rc == DFS_OK)
-        rc = publish(mirror, snapshot, &run);
-    if ((rc != DFS_OK && run.view.status != DFS_REFUSED) || run.view.counts[DFS_SYNC_OMITTED] > 0)
-        (void)fprintf(
-            stderr, "dfs: mirror: the copy of \"%s\" is incomplete; %s\n", dfs_quote_text(snapshot->name).text,
-            rc != DFS_OK ? "run the command again to continue" : "it lacks the entries above, or has older versions");
-    return rc;
+    if (status == DFS_OK)
+        status = publish(mirror, snapshot, &run);
+    if ((status != DFS_OK && run.view.status != DFS_REFUSED) || run.view.counts[DFS_SYNC_OMITTED] > 0)
+        (void)fprintf(stderr, "dfs: mirror: the copy of \"%s\" is incomplete; %s\n",
+                      dfs_quote_text(snapshot->name).text,
+                      status != DFS_OK ? "run the command again to continue"
+                                       : "it lacks the entries above, or has older versions");
+    return status;
 }
 
 /* Verifying -------------------------------------------------------------------------------------------------------- */
@@ -317,19 +318,19 @@ enum dfs_status mirror_verify(struct mirror *mirror, const struct tree_snapshot 
     run.policy.mode = DFS_SYNC_VERIFY;
     run.report = report_difference;
     run.ctx = &verdict;
-    const enum dfs_status rc = tree_run(&run);
+    const enum dfs_status status = tree_run(&run);
     const bool differs = verdict.differences > 0;
 
     if (verdict.tolerated > 0)
         (void)fprintf(stderr, "dfs: mirror: warning: the attributes of %llu entr%s differ; --strict lists them\n",
                       (unsigned long long)verdict.tolerated, verdict.tolerated == 1 ? "y" : "ies");
-    if (rc == DFS_OK && differs && mirror->is_strict && is_local(mirror) && geteuid() != 0)
+    if (status == DFS_OK && differs && mirror->is_strict && is_local(mirror) && geteuid() != 0)
         (void)fprintf(stderr, "dfs: mirror: the copy \"%s\" differs; note that only root can copy owners\n",
                       dfs_quote_text(name).text);
-    else if (rc == DFS_OK && differs)
+    else if (status == DFS_OK && differs)
         (void)fprintf(stderr, "dfs: mirror: the copy \"%s\" is damaged; docs/mirror.md explains how to replace it\n",
                       dfs_quote_text(name).text);
-    else if (rc == DFS_OK)
+    else if (status == DFS_OK)
         mirror_print(mirror, "verified", name);
-    return rc != DFS_OK ? rc : cli_answer(!differs);
+    return status != DFS_OK ? status : cli_answer(!differs);
 }

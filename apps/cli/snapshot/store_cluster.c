@@ -90,12 +90,11 @@ enum dfs_status store_state_of(const struct remote *remote, const char *director
     const char *slash = strrchr(directory, '/');
     const char *name = slash != NULL ? slash + 1 : directory;
     struct json_file file;
-    json_t *state = NULL;
+    json_auto_t *state = NULL;
 
     (void)snprintf(file.path, sizeof file.path, "%.*sstate", (int)(name - directory), directory);
     const enum dfs_status status = strcmp(name, "tree") == 0 ? json_file_read(remote, &file, &state) : DFS_OK;
 
     *ret_state = json_object_get(state, "dfs_mirror") != NULL ? json_incref(state) : NULL;
-    json_decref(state);
     return status == DFS_DENIED || status == DFS_IS_A_FOLDER ? DFS_OK : status;
 }

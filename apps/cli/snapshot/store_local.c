@@ -97,7 +97,7 @@ static enum dfs_status check_file_system(const struct store *local)
 
 static enum dfs_status lock(struct store *local, const json_t *state)
 {
-    json_t *found;
+    json_auto_t *found = NULL;
 
     /* Without its parents, so that a disk that is not mounted is noticed. */
     if (local->fd < 0 && mkdir(local->path, 0700) != 0 && errno != EEXIST)
@@ -114,7 +114,6 @@ static enum dfs_status lock(struct store *local, const json_t *state)
         status = save(local, state);
     if (status == DFS_OK)
         status = check_file_system(local);
-    json_decref(found);
     if (status != DFS_OK)
         return status;
     earlier_remove_progress(local->fd);

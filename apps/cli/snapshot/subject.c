@@ -2,50 +2,32 @@
 
 #include "core/wire/snapshot.h"
 
-enum dfs_status subject_run(struct subject *subject, int argc, char **argv)
+enum dfs_status subject_open(struct subject *subject, struct cli *cli, const char *verb)
 {
-    static const struct dfs_option list[] = {
-        {"dry-run", 0, NULL, "list what would be added (+), modified (M), removed (-) or renamed (R)"}, CLI_OPTIONS};
-    struct cli *cli = &subject->cli;
-    struct cli_session session;
     const struct dfs_sync_tree live = {DFS_SITE_FIRST, .path = subject->directory};
-    struct tree_run run = {
-        {{live, live}, .mode = DFS_SYNC_DRY_RUN, .removes = true}, {&session, NULL}, subject->verb, .shown = live.path};
-    int least = 0;
-    int at;
+    enum dfs_status status = cli_take_folder(cli, cli->operands[0], subject->directory);
 
-    cli_options_init(cli, subject->command, list + !subject->has_dry_run,
-                     sizeof list / sizeof list[0] - !subject->has_dry_run);
-    while ((at = cli_options_next(cli, argc, argv)) >= 0)
-        run.lists = true;
-    if (at == DFS_OPTIONS_BAD)
-        return DFS_BAD_USAGE;
-    while (least < 3 && subject->arguments[least] != NULL)
-        least++;
-    const int given = cli->operands_count;
-    enum dfs_status rc =
-        cli_check_arguments(cli, least, subject->arguments_max, subject->arguments[given < least ? given : 0]);
+    subject->run = (struct tree_run){{{live, live}, .mode = DFS_SYNC_DRY_RUN, .removes = true},
+                                     {&cli->session, nullptr},
+                                     verb,
+                                     .shown = live.path,
+                                     .json = cli->json};
+    if (status == DFS_OK)
+        status = cli_connect(cli, verb);
+    if (status == DFS_OK && tree_snapshots_ever(&subject->run.remote, live.path, &subject->snapshots) != DFS_OK)
+        status = fault_report(verb, live.path);
+    return status;
+}
 
-    if (rc == DFS_OK)
-        rc = cli_take_folder(cli, cli->operands[0], subject->directory);
-    if (rc != DFS_OK)
-        return rc;
-    rc = cli_session_open(&session, cli, true, subject->verb);
-    if (rc != DFS_OK)
-        return rc;
-    run.json = cli->json;
-    rc = tree_snapshots_ever(&run.remote, subject->directory, &subject->snapshots) == DFS_OK
-             ? subject->run(subject, &run)
-             : fault_report(subject->verb, subject->directory);
+void subject_close(struct subject *subject)
+{
     tree_snapshots_close(&subject->snapshots);
-    cli_session_close(&session);
-    return rc;
 }
 
 /* A stolen account must not be able to pass its own snapshot off as a protected one. */
 static enum dfs_status check_hidden(const struct tree_snapshots *list, const struct tree_snapshot *snapshot)
 {
-    for (size_t i = 0; snapshot != NULL && !snapshot->is_protected && i < list->count; i++)
+    for (size_t i = 0; snapshot != nullptr && !snapshot->is_protected && i < list->count; i++)
         if (list->at[i].is_protected && strcmp(list->at[i].name, snapshot->name) == 0)
             return fault_set(
                 DFS_EXISTS, "the snapshot \"%s\" by %s hides a protected one of /%s; delete it, or name that directory",
@@ -53,30 +35,33 @@ static enum dfs_status check_hidden(const struct tree_snapshots *list, const str
     return DFS_OK;
 }
 
-bool subject_open(const struct subject *subject, const char *name, struct dfs_sync_tree *ret_tree)
+enum dfs_status subject_find(const struct subject *subject, const char *name, struct dfs_sync_tree *ret_tree)
 {
     const struct tree_snapshot *snapshot = tree_snapshot_named(&subject->snapshots, name);
 
     *ret_tree = tree_snapshot_tree(DFS_SITE_FIRST, subject->directory, snapshot);
-    if (snapshot == NULL)
+    if (snapshot == nullptr)
         (void)fault_set(DFS_NOT_FOUND, "there is no snapshot \"%s\" of this directory; see dfs snapshot list", name);
-    return (snapshot != NULL && check_hidden(&subject->snapshots, snapshot) == DFS_OK) ||
-           fault_report(subject->verb, subject->directory) == DFS_OK;
+    else if (check_hidden(&subject->snapshots, snapshot) == DFS_OK)
+        return DFS_OK;
+    return fault_report(subject->run.verb, subject->directory);
 }
 
-bool subject_check_path(const struct remote *remote, const char *path)
+enum dfs_status subject_check_path(const struct remote *remote, const char *path)
 {
     char directory[DFS_TREE_PATH_BYTES];
     char *name = strstr(dfs_tree_path("", path, directory), "/" DFS_SNAPSHOTS_NAME "/");
     struct tree_snapshots list;
 
-    if (name == NULL)
-        return true;
+    if (name == nullptr)
+        return DFS_OK;
     name[0] = '\0';
     name += sizeof DFS_SNAPSHOTS_NAME + 1;
     (void)tree_snapshots(remote, directory, &list);
     const enum dfs_status status = check_hidden(&list, tree_snapshot_named(&list, strsep(&name, "/")));
 
     tree_snapshots_close(&list);
-    return status == DFS_OK || fault_report("COPY", path) == DFS_OK;
+    if (status != DFS_OK)
+        return fault_report("COPY", path);
+    return DFS_OK;
 }

@@ -6,26 +6,18 @@
 #include "apps/cli/sync/run.h"
 
 struct subject {
-    /* From the command. */
-    const char *command;
-    const char *verb;
-    const char *arguments[3]; /* what each required one is called, from DIR on */
-    int arguments_max;
-    /* Gets a run that compares the live directory with itself, and returns the exit code. */
-    enum dfs_status (*run)(struct subject *subject, struct tree_run *run);
-    bool has_dry_run; /* that option sets run->lists */
-
-    struct cli cli;
     char directory[DFS_PATH_BYTES_MAX + 1];
-    char only[DFS_PATH_BYTES_MAX + 1];
     struct tree_snapshots snapshots;
+    struct tree_run run; /* compares the live directory with itself */
 };
 
-/* Returns the exit code. */
-enum dfs_status subject_run(struct subject *subject, int argc, char **argv);
+/* The first operand is the directory. The subject starts zeroed, and is closed also after a failure. */
+enum dfs_status subject_open(struct subject *subject, struct cli *cli, const char *verb);
+void subject_close(struct subject *subject);
 
 /* Both print why they fail: the snapshot of this name, or the one that the path leads into, hides a protected one. */
-[[nodiscard]] bool subject_open(const struct subject *subject, const char *name, struct dfs_sync_tree *ret_tree);
-[[nodiscard]] bool subject_check_path(const struct remote *remote, const char *path);
+[[nodiscard]] enum dfs_status subject_find(const struct subject *subject, const char *name,
+                                           struct dfs_sync_tree *ret_tree);
+[[nodiscard]] enum dfs_status subject_check_path(const struct remote *remote, const char *path);
 
 #endif

@@ -11,7 +11,7 @@
 enum dfs_status fault_set(enum dfs_status status, const char *format, ...) __attribute__((format(printf, 2, 3)));
 enum dfs_status fault_errno(const char *what);
 const char *fault_words(void);
-enum dfs_status fault_report(const char *verb, const char *path); /* prints it, and returns the exit code */
+enum dfs_status fault_report(const char *verb, const char *path); /* prints it, and returns its status */
 
 struct remote {
     struct cli_session *session;

@@ -32,7 +32,7 @@ struct tree_run {
     uint64_t versioned; /* failures that versioned S3 buckets explain */
 };
 
-/* Prints the progress, warnings and failures. Returns the exit code, which is 0 if nothing was omitted. */
+/* Prints the progress, warnings and failures. It succeeds only if nothing was omitted. */
 enum dfs_status tree_run(struct tree_run *run);
 
 struct dfs_result tree_result(const struct dfs_w_item *item, uint8_t replicas); /* as that of a single transfer */

@@ -1,7 +1,8 @@
 /* dfs bench: measures how fast this machine stores and reads files of the cluster, without the local disk. */
+#include "apps/cli/calls.h"
 #include "apps/cli/transfer/transfer.h"
 #include "apps/lib/inside.h"
-#include "core/base/mem.h"
+#include "core/base/minmax.h"
 #include "core/conf/units.h"
 
 #include <stdatomic.h>
@@ -17,26 +18,48 @@
 #define FILES_DEFAULT 4
 #define FILES_MAX 10000
 
-enum { BENCH_SIZE, BENCH_FILES, BENCH_DURABILITY, BENCH_PARALLEL };
-
-static const struct dfs_option bench_list[] = {
-    [BENCH_SIZE] = {"size", 0, "SIZE", "size of each file; default: 64MB"},
-    [BENCH_FILES] = {"files", 0, "N", "number of files; default: 4"},
-    [BENCH_DURABILITY] = {"durability", 0, "sync|async",
-                          "whether writes are synced to disk (sync) or not (async); default: the cluster's setting"},
-    [BENCH_PARALLEL] = CLI_OPTION_PARALLEL,
-    CLI_OPTIONS,
-};
-
 struct bench {
+    uint64_t file_bytes, files; /* 0: the default */
+    int durability;
+
     uint8_t *pattern;
-    uint64_t file_bytes;
-    int64_t size;
-    int64_t files;
-    enum dfs_durability durability;
     atomic_bool differs; /* set in a pool thread */
     uint64_t *times_us;  /* of the files of this lap */
     size_t times_count;
+};
+
+static enum dfs_status read_size(struct cli *cli, const struct cli_option *, const char *value, void *field)
+{
+    struct dfs_why why;
+    int64_t bytes = 0;
+
+    if (dfs_size_parse(value, &bytes, &why) != DFS_OK)
+        return cli_bad_usage(cli, "--size: %s", why.text);
+    if (bytes < 1)
+        return cli_bad_usage(cli, "--size: must be at least 1B");
+    *(uint64_t *)field = (uint64_t)bytes;
+    return DFS_OK;
+}
+
+static enum dfs_status read_files(struct cli *cli, const struct cli_option *, const char *value, void *field)
+{
+    struct dfs_why why;
+    int64_t files = 0;
+
+    if (dfs_count_parse(value, &files, &why) != DFS_OK)
+        return cli_bad_usage(cli, "--files: %s", why.text);
+    if (files < 1 || files > FILES_MAX)
+        return cli_bad_usage(cli, "--files: must be from 1 to %d", FILES_MAX);
+    *(uint64_t *)field = (uint64_t)files;
+    return DFS_OK;
+}
+
+static const struct cli_option options[] = {
+    CLI_READ(bench, file_bytes, uint64_t, read_size, "size", 0, "SIZE", "size of each file; default: 64MB"),
+    CLI_READ(bench, files, uint64_t, read_files, "files", 0, "N", "number of files; default: 4"),
+    TRANSFER_DURABILITY(bench,
+                        "whether writes are synced to disk (sync) or not (async); default: the cluster's setting"),
+    CLI_PARALLEL,
 };
 
 /* Source and sink: the pattern, without any file ------------------------------------------------------------------------ */
@@ -52,7 +75,7 @@ static enum dfs_status read_pattern(void *ctx, uint64_t offset, uint8_t *bytes, 
         length = (size_t)(bench->file_bytes - offset);
     while (done < length) {
         const size_t at = (size_t)((offset + done) % PATTERN_BYTES);
-        const size_t count = length - done < PATTERN_BYTES - at ? length - done : PATTERN_BYTES - at;
+        const size_t count = dfs_min(length - done, PATTERN_BYTES - at);
 
         memcpy(bytes + done, bench->pattern + at, count);
         done += count;
@@ -67,7 +90,7 @@ static enum dfs_status check_pattern(void *ctx, uint64_t offset, const uint8_t *
 
     for (size_t done = 0; done < length;) {
         const size_t at = (size_t)((offset + done) % PATTERN_BYTES);
-        const size_t count = length - done < PATTERN_BYTES - at ? length - done : PATTERN_BYTES - at;
+        const size_t count = dfs_min(length - done, PATTERN_BYTES - at);
 
         if (memcmp(bytes + done, bench->pattern + at, count) != 0)
             atomic_store(&bench->differs, true);
@@ -80,7 +103,7 @@ static enum dfs_status start_put(struct cli_session *session, struct transfer_jo
 {
     static const struct dfs_local_source_ops ops = {.read = read_pattern};
     const struct bench *bench = ctx;
-    const struct dfs_put_options how = {.size = sizeof how, .durability = bench->durability};
+    const struct dfs_put_options how = {.size = sizeof how, .durability = (enum dfs_durability)bench->durability};
 
     (void)snprintf(job->what, sizeof job->what, "PUT %s", job->file->path);
     job->job.id = lib_start_put_source(session->dfs, &ops, ctx, bench->file_bytes, job->file->path, &how, cli_job_done,
@@ -93,51 +116,24 @@ static enum dfs_status start_get(struct cli_session *session, struct transfer_jo
     static const struct dfs_local_sink_ops ops = {.write = check_pattern};
 
     (void)snprintf(job->what, sizeof job->what, "GET %s", job->file->path);
-    job->job.id = lib_start_get_sink(session->dfs, job->file->path, &ops, ctx, NULL, cli_job_done, &job->job);
+    job->job.id = lib_start_get_sink(session->dfs, job->file->path, &ops, ctx, nullptr, cli_job_done, &job->job);
     return DFS_OK;
 }
 
-static void file_done(const struct transfer_job *job, uint64_t ms, void *ctx)
+static void file_done(const struct transfer_job *job, uint64_t, void *ctx)
 {
     struct bench *bench = ctx;
 
-    (void)ms;
     bench->times_us[bench->times_count++] = (dfs_real_mono() - job->began) / DFS_MICROSECONDS;
 }
 
 /* The command ------------------------------------------------------------------------------------------------------------ */
 
-static enum dfs_status take_option(struct bench *bench, struct cli *cli, int at)
-{
-    struct dfs_why why;
-    int word = 0;
-    enum dfs_status rc;
-
-    switch (at) {
-    case BENCH_SIZE:
-        if (dfs_size_parse(cli->options.value, &bench->size, &why) != DFS_OK)
-            return cli_bad_usage(cli, "--size: %s", why.text);
-        return bench->size >= 1 ? DFS_OK : cli_bad_usage(cli, "--size: must be at least 1B");
-    case BENCH_FILES:
-        if (dfs_count_parse(cli->options.value, &bench->files, &why) != DFS_OK)
-            return cli_bad_usage(cli, "--files: %s", why.text);
-        if (bench->files < 1 || bench->files > FILES_MAX)
-            return cli_bad_usage(cli, "--files: must be from 1 to %d", FILES_MAX);
-        return DFS_OK;
-    case BENCH_DURABILITY:
-        rc = cli_read_word(cli, "durability", "sync|async", &word);
-        bench->durability = word == 1 ? DFS_DURABILITY_ASYNC : DFS_DURABILITY_SYNC;
-        return rc;
-    default:
-        return cli_read_parallel(cli);
-    }
-}
-
 struct lap {
     uint64_t ms; /* at least 1 */
     uint64_t p50_us;
     uint64_t p99_us;
-    enum dfs_status rc;
+    enum dfs_status status;
 };
 
 static int compare(const void *a, const void *b)
@@ -161,7 +157,7 @@ static struct lap run_lap(struct cli_session *session, struct transfer *transfer
     struct lap lap;
 
     bench->times_count = 0;
-    lap.rc = transfer_run(session, transfer, start, file_done, bench, true);
+    lap.status = transfer_run(session, transfer, start, file_done, bench, true);
     lap.ms = (dfs_real_mono() - began) / DFS_MILLISECONDS + 1;
     qsort(bench->times_us, bench->times_count, sizeof *bench->times_us, compare);
     lap.p50_us = percentile(bench, 50);
@@ -175,14 +171,14 @@ static void remove_files(struct cli_session *session, struct transfer *transfer)
     for (size_t i = 0; i < transfer->count; i++) {
         const struct dfs_m_remove path = {.path = dfs_text_of(transfer->files[i].path)};
 
-        (void)cli_session_do(session, "REMOVE", DFS_CLIENT_REMOVE, &path, NULL, NULL);
+        (void)cli_call_remove(session, "REMOVE", &path, nullptr);
     }
 }
 
 static json_t *lap_json(const struct bench *bench, const struct lap *lap)
 {
     return json_pack("{s:o, s:o, s:o, s:o}", "ms", cli_json_number(lap->ms), "bytes_per_s",
-                     cli_json_number(bench->file_bytes * (uint64_t)bench->files / lap->ms * 1000), "p50_us",
+                     cli_json_number(bench->file_bytes * bench->files / lap->ms * 1000), "p50_us",
                      cli_json_number(lap->p50_us), "p99_us", cli_json_number(lap->p99_us));
 }
 
@@ -191,83 +187,72 @@ static void print_lap(const char *name, const struct bench *bench, const struct 
     char rate[CLI_SIZE_BYTES];
 
     (void)printf("%s  %s/s  %.1f files/s  %llu ms; per file: p50 %.1f ms, p99 %.1f ms\n", name,
-                 cli_size(bench->file_bytes * (uint64_t)bench->files / lap->ms * 1000, rate),
+                 cli_size(bench->file_bytes * bench->files / lap->ms * 1000, rate),
                  (double)bench->files * 1000 / (double)lap->ms, (unsigned long long)lap->ms, (double)lap->p50_us / 1000,
                  (double)lap->p99_us / 1000);
 }
 
-static enum dfs_status measure(struct cli_session *session, const struct cli *cli, struct transfer *transfer,
-                               struct bench *bench)
+static enum dfs_status measure(struct cli *cli, struct transfer *transfer, struct bench *bench)
 {
+    struct cli_session *session = &cli->session;
     const struct lap put = run_lap(session, transfer, start_put, bench);
-    struct lap get = {.ms = 1, .rc = put.rc};
+    struct lap get = {.ms = 1, .status = put.status};
     char size[CLI_SIZE_BYTES];
 
-    if (put.rc == DFS_OK)
+    if (put.status == DFS_OK)
         get = run_lap(session, transfer, start_get, bench);
     remove_files(session, transfer);
-    if (get.rc != DFS_OK)
-        return get.rc;
+    if (get.status != DFS_OK)
+        return get.status;
     if (atomic_load(&bench->differs))
         return cli_fail("bench", DFS_BLOCK_CORRUPT, "the data that was read differs from the data that was written");
     if (cli->json) {
-        cli_print_json(json_pack(
-            "{s:o, s:o, s:o, s:o}", "size", cli_json_number(bench->file_bytes * (uint64_t)bench->files), "files",
-            cli_json_number((uint64_t)bench->files), "put", lap_json(bench, &put), "get", lap_json(bench, &get)));
+        cli_print_json(json_pack("{s:o, s:o, s:o, s:o}", "size", cli_json_number(bench->file_bytes * bench->files),
+                                 "files", cli_json_number(bench->files), "put", lap_json(bench, &put), "get",
+                                 lap_json(bench, &get)));
         return DFS_OK;
     }
-    (void)printf("%lld file%s, %s each\n", (long long)bench->files, cli_plural((uint64_t)bench->files),
+    (void)printf("%llu file%s, %s each\n", (unsigned long long)bench->files, cli_plural(bench->files),
                  cli_size(bench->file_bytes, size));
     print_lap("PUT", bench, &put);
     print_lap("GET", bench, &get);
     return DFS_OK;
 }
 
-enum dfs_status cli_bench(int argc, char **argv)
+static enum dfs_status run_bench(struct cli *cli, struct bench *bench)
 {
-    struct bench bench = {.size = SIZE_DEFAULT, .files = FILES_DEFAULT};
-    struct transfer transfer = {0};
-    struct cli_session session;
-    struct cli cli;
+    struct transfer transfer = {};
     uint32_t random = 0;
-    int at;
-    enum dfs_status rc;
 
-    cli_options_init(&cli, "bench", bench_list, sizeof bench_list / sizeof bench_list[0]);
-    while ((at = cli_options_next(&cli, argc, argv)) >= 0) {
-        rc = take_option(&bench, &cli, at);
-        if (rc != DFS_OK)
-            return rc;
-    }
-    if (at == DFS_OPTIONS_BAD)
-        return DFS_BAD_USAGE;
-    rc = cli_check_arguments(&cli, 0, 0, "nothing");
-    if (rc != DFS_OK)
-        return rc;
-    if (bench.size > INT64_MAX / bench.files)
-        return cli_bad_usage(&cli, "the total size (--size times --files) is too large");
-    rc = cli_session_open(&session, &cli, true, "bench");
-    if (rc != DFS_OK)
-        return rc;
-    bench.file_bytes = (uint64_t)bench.size;
-    bench.pattern = dfs_alloc(PATTERN_BYTES);
-    bench.times_us = dfs_alloc_zero_array((size_t)bench.files, sizeof *bench.times_us);
+    if (bench->file_bytes == 0)
+        bench->file_bytes = SIZE_DEFAULT;
+    if (bench->files == 0)
+        bench->files = FILES_DEFAULT;
+    if (bench->file_bytes > INT64_MAX / bench->files)
+        return cli_bad_usage(cli, "the total size (--size times --files) is too large");
+    enum dfs_status status = cli_connect(cli, "bench");
+
+    if (status != DFS_OK)
+        return status;
+    bench->pattern = dfs_alloc(PATTERN_BYTES);
+    bench->times_us = dfs_alloc_zero_array(bench->files, sizeof *bench->times_us);
     for (size_t filled = 0; filled < PATTERN_BYTES;) {
-        const ssize_t got = getrandom(bench.pattern + filled, PATTERN_BYTES - filled, 0);
+        const ssize_t got = getrandom(bench->pattern + filled, PATTERN_BYTES - filled, 0);
 
         filled += got > 0 ? (size_t)got : 0;
     }
-    memcpy(&random, bench.pattern, sizeof random);
-    for (int64_t i = 0; i < bench.files; i++) {
+    memcpy(&random, bench->pattern, sizeof random);
+    for (size_t i = 0; i < bench->files; i++) {
         char path[64];
 
-        (void)snprintf(path, sizeof path, "dfs-bench-%08x/%lld", random, (long long)i);
-        transfer_add(&transfer, "", path, bench.file_bytes);
+        (void)snprintf(path, sizeof path, "dfs-bench-%08x/%zu", random, i);
+        transfer_add(&transfer, "", path, bench->file_bytes);
     }
-    rc = measure(&session, &cli, &transfer, &bench);
-    cli_session_close(&session);
+    status = measure(cli, &transfer, bench);
     transfer_close(&transfer);
-    dfs_free(bench.times_us);
-    dfs_free(bench.pattern);
-    return rc;
+    dfs_free(bench->times_us);
+    dfs_free(bench->pattern);
+    return status;
 }
+
+CLI_COMMAND_WITH(bench, run_bench, bench, options);

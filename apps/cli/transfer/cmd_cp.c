@@ -7,81 +7,46 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { CP_RECURSIVE, CP_SHARE_ALL, CP_EXACT, CP_IF_ABSENT, CP_DURABILITY, CP_FORCE, CP_PARALLEL };
-
-static const struct dfs_option cp_list[] = {
-    [CP_RECURSIVE] = {"recursive", 'r', NULL, "copy directories, with all attributes and hard links"},
-    [CP_SHARE_ALL] = {"share-all", 0, NULL,
-                      "also share partly used blocks, which reveals their overwritten bytes to readers of the copy"},
-    [CP_EXACT] = {"exact", 0, NULL,
-                  "with -r: also remove what the source lacks, and set the attributes of existing directories"},
-    [CP_IF_ABSENT] = {"if-absent", 0, NULL, "fail if the target already exists"},
-    [CP_DURABILITY] = {"durability", 0, "sync|async",
-                       "async: also share data that is not synced to disk; default: the cluster's setting"},
-    [CP_FORCE] = {"force", 0, NULL,
-                  "with -r: continue although the copy looks like a mistake, as with --exact and an empty source"},
-    [CP_PARALLEL] = CLI_OPTION_PARALLEL,
-    CLI_OPTIONS,
-};
-
-/* A file's `local` is the path of its source. */
 struct cp {
-    struct cli cli;
+    bool is_recursive, shares_all, is_exact, is_forced;
+    int durability;
     struct dfs_put_options how;
-    unsigned flags;
-    bool is_recursive;
-    bool is_exact;
-    bool is_forced;
-    struct transfer transfer;
+
+    struct cli *cli;
+    struct transfer transfer; /* a file's `local` is the path of its source */
     struct transfer directories;
 };
 
-static enum dfs_status take_option(struct cp *cp, int at)
-{
-    int word = 0;
-    enum dfs_status rc = DFS_OK;
+static const struct cli_option options[] = {
+    CLI_FLAG(cp, is_recursive, "recursive", 'r', "copy directories, with all attributes and hard links"),
+    CLI_FLAG(cp, shares_all, "share-all", 0,
+             "also share partly used blocks, which reveals their overwritten bytes to readers of the copy"),
+    CLI_FLAG(cp, is_exact, "exact", 0,
+             "with -r: also remove what the source lacks, and set the attributes of existing directories"),
+    CLI_FLAG(cp, how.if_absent, "if-absent", 0, "fail if the target already exists"),
+    TRANSFER_DURABILITY(cp, "async: also share data that is not synced to disk; default: the cluster's setting"),
+    CLI_FLAG(cp, is_forced, "force", 0,
+             "with -r: continue although the copy looks like a mistake, as with --exact and an empty source"),
+    CLI_PARALLEL,
+};
 
-    if (at == CP_RECURSIVE) {
-        cp->is_recursive = true;
-    } else if (at == CP_SHARE_ALL) {
-        cp->flags |= DFS_COPY_SHARE_ALL;
-    } else if (at == CP_EXACT) {
-        cp->is_exact = true;
-    } else if (at == CP_FORCE) {
-        cp->is_forced = true;
-    } else if (at == CP_IF_ABSENT) {
-        cp->how.if_absent = true;
-    } else if (at == CP_DURABILITY) {
-        rc = cli_read_word(&cp->cli, "durability", "sync|async", &word);
-        cp->how.durability = word == 1 ? DFS_DURABILITY_ASYNC : DFS_DURABILITY_SYNC;
-    } else {
-        rc = cli_read_parallel(&cp->cli);
-    }
-    return rc;
-}
-
-static enum dfs_status refuse_directory(const struct cp *cp, const char *path)
-{
-    return cli_bad_usage(&cp->cli, "\"%s\" ends in a slash; name a file, or copy a directory with -r",
-                         dfs_quote_text(path).text);
-}
-
-/* `target` ends in '/' if the copy goes into that directory. Returns -1, or the exit code. */
+/* `target` ends in '/' if the copy goes into that directory. */
 static enum dfs_status add_file(struct cp *cp, const char *typed, const char *target)
 {
     char to_path[PATHS_TARGET_BYTES];
     const char *path;
 
     if (typed[0] != '\0' && typed[strlen(typed) - 1] == '/')
-        return refuse_directory(cp, typed);
-    enum dfs_status rc = cli_take_path(&cp->cli, typed, &path);
+        return cli_bad_usage(cp->cli, "\"%s\" ends in a slash; name a file, or copy a directory with -r",
+                             dfs_quote_text(typed).text);
+    enum dfs_status status = cli_take_path(cp->cli, typed, &path);
 
-    if (rc == DFS_OK)
-        rc = paths_target(&cp->cli, target, path, to_path);
-    if (rc != DFS_OK)
-        return rc;
+    if (status == DFS_OK)
+        status = paths_target(cp->cli, target, path, to_path);
+    if (status != DFS_OK)
+        return status;
     if (strcmp(path, to_path) == 0)
-        return cli_bad_usage(&cp->cli, "\"%s\" is both the source and the target", dfs_quote_text(path).text);
+        return cli_bad_usage(cp->cli, "\"%s\" is both the source and the target", dfs_quote_text(path).text);
     (void)transfer_add(&cp->transfer, path, to_path, DFS_SIZE_UNKNOWN);
     return DFS_OK;
 }
@@ -92,38 +57,43 @@ static bool is_out_of_reach(enum dfs_status status)
 }
 
 /* As add_file, for what may be a directory. With "DIR/.", its contents go into the target itself, as with cp. */
-static enum dfs_status add_any(struct cp *cp, struct cli_session *session, char *typed, const char *target)
+static enum dfs_status add_any(struct cp *cp, char *typed, const char *target)
 {
     const size_t bytes = strlen(typed);
     const bool is_contents = bytes >= 2 && strcmp(typed + bytes - 2, "/.") == 0;
     char path[DFS_PATH_BYTES_MAX + 1];
     char to_path[PATHS_TARGET_BYTES];
 
+    if (bytes == 0)
+        return add_file(cp, typed, target);
     if (is_contents)
         typed[bytes - 1] = '\0';
-    enum dfs_status rc = bytes > 0 ? cli_take_folder(&cp->cli, typed, path) : add_file(cp, typed, target);
+    enum dfs_status status = cli_take_folder(cp->cli, typed, path);
 
-    if (rc != DFS_OK || bytes == 0)
-        return rc;
-    const struct dfs_fault found = cli_session_find_folder(session, path);
+    if (status != DFS_OK)
+        return status;
+    const struct dfs_fault found = cli_session_find_folder(&cp->cli->session, path);
 
+    if (found.status == DFS_NOT_FOUND && dfs_tree_is_directory(typed))
+        return cli_fail("COPY", found.status, "the source does not exist");
     if (found.status != DFS_OK && (is_out_of_reach(found.status) || dfs_tree_is_directory(typed)))
-        return cli_fail("COPY", found.status,
-                        found.status == DFS_NOT_FOUND ? "the source does not exist" : found.words);
+        return cli_fail("COPY", found.status, found.words);
     if (found.status != DFS_OK)
         return add_file(cp, typed, target);
-    rc = is_contents || path[0] == '\0' ? cli_take_folder(&cp->cli, target, to_path)
-                                        : paths_target(&cp->cli, target, path, to_path);
-    if (rc != DFS_OK)
-        return rc;
+    if (is_contents || path[0] == '\0')
+        status = cli_take_folder(cp->cli, target, to_path);
+    else
+        status = paths_target(cp->cli, target, path, to_path);
+    if (status != DFS_OK)
+        return status;
     if (dfs_tree_contains(path, to_path))
-        return cli_bad_usage(&cp->cli, "cannot copy \"/%s\" into itself; choose a target outside it",
+        return cli_bad_usage(cp->cli, "cannot copy \"/%s\" into itself; choose a target outside it",
                              dfs_quote_text(path).text);
     if (cp->is_exact && dfs_tree_contains(to_path, path))
-        return cli_bad_usage(&cp->cli,
+        return cli_bad_usage(cp->cli,
                              "--exact needs a source outside the target; for a snapshot, use dfs snapshot restore");
     if (cp->is_exact && tree_is_incomplete(path))
-        return cli_bad_usage(&cp->cli,
+        return cli_bad_usage(cp->cli,
                              "the source is an incomplete copy of a mirror; omit --exact, and use a new target");
     transfer_add(&cp->directories, path, to_path, 0)->is_nested =
         !is_contents && path[0] != '\0' && dfs_tree_is_directory(target);
@@ -138,7 +108,7 @@ static void find_xattrs(struct cp *cp, struct cli_session *session)
 
     cp->transfer = (struct transfer){0};
     for (size_t i = 0; i < files.count; i++) {
-        (void)remote_look(&(struct remote){session, NULL}, (struct dfs_w_past){.tick = 0}, files.files[i].local,
+        (void)remote_look(&(struct remote){session, nullptr}, (struct dfs_w_past){.tick = 0}, files.files[i].local,
                           DFS_KIND_FILE, &entry);
         (void)transfer_add(entry.state.has_xattrs != 0 ? &cp->directories : &cp->transfer, files.files[i].local,
                            files.files[i].path, DFS_SIZE_UNKNOWN);
@@ -150,46 +120,51 @@ static bool is_only_a_file(struct cli_session *session, const char *path)
 {
     struct dfs_tree_entry entry;
 
-    return remote_look(&(struct remote){session, NULL}, (struct dfs_w_past){.tick = 0}, path, DFS_KIND_ANY, &entry) ==
-               DFS_OK &&
+    return remote_look(&(struct remote){session, nullptr}, (struct dfs_w_past){.tick = 0}, path, DFS_KIND_ANY,
+                       &entry) == DFS_OK &&
            entry.item.kind != DFS_KIND_FOLDER;
 }
 
-/* Names the targets as cp does. Returns -1, or the exit code. */
-static enum dfs_status collect(struct cp *cp, struct cli_session *session)
+/* Names the targets as cp does. */
+static enum dfs_status collect(struct cp *cp)
 {
-    const int sources = cp->cli.operands_count - 1;
-    const char *typed = cp->cli.operands[sources];
+    struct cli *cli = cp->cli;
+    const int sources = cli->operands_count - 1;
+    const char *typed = cli->operands[sources];
     char folder[DFS_PATH_BYTES_MAX + 1];
     char target[DFS_PATH_BYTES_MAX + 2];
-    enum dfs_status rc = cli_take_folder(&cp->cli, typed, folder);
+    struct dfs_fault found = {.status = DFS_OK};
+    enum dfs_status status = cli_take_folder(cli, typed, folder);
 
-    if (rc != DFS_OK)
-        return rc;
+    if (status != DFS_OK)
+        return status;
     if (typed[0] == '\0')
-        return cli_bad_usage(&cp->cli, "the target is empty; use / for the top directory");
-    const bool is_typed = sources > 1 || typed[strlen(typed) - 1] == '/';
-    const struct dfs_fault found =
-        is_typed ? (struct dfs_fault){.status = DFS_OK} : cli_session_find_folder(session, folder);
-
+        return cli_bad_usage(cli, "the target is empty; use / for the top directory");
+    if (sources == 1 && typed[strlen(typed) - 1] != '/')
+        found = cli_session_find_folder(&cli->session, folder);
     if (is_out_of_reach(found.status))
         return cli_fail("COPY", found.status, found.words);
     (void)snprintf(target, sizeof target, "%s%s", folder, found.status == DFS_OK ? "/" : "");
-    for (int i = 0; i < sources && rc == DFS_OK; i++)
-        rc = cp->is_recursive ? add_any(cp, session, cp->cli.operands[i], target)
-                              : add_file(cp, cp->cli.operands[i], target);
-    if (rc == DFS_OK && (sources > 1 || cp->directories.count > 0) && is_only_a_file(session, folder))
-        return cli_bad_usage(&cp->cli, "the target \"%s\" is a file; name a directory", dfs_quote_text(folder).text);
-    return rc == DFS_OK ? transfer_check_names(&cp->cli, &cp->transfer, false) : rc;
+    for (int i = 0; i < sources && status == DFS_OK; i++) {
+        if (cp->is_recursive)
+            status = add_any(cp, cli->operands[i], target);
+        else
+            status = add_file(cp, cli->operands[i], target);
+    }
+    if (status != DFS_OK)
+        return status;
+    if ((sources > 1 || cp->directories.count > 0) && is_only_a_file(&cli->session, folder))
+        return cli_bad_usage(cli, "the target \"%s\" is a file; name a directory", dfs_quote_text(folder).text);
+    return transfer_check_names(cli, &cp->transfer, false);
 }
 
 static void on_folder(void *ctx, struct dfs_result *result)
 {
-    const bool is_folder = result->fault.status == DFS_OK && result->entry.is_folder;
-
-    result->fault = is_folder ? (struct dfs_fault){.status = DFS_IS_A_FOLDER,
-                                                   .words = "the source is a directory; to copy it, use -r"}
-                              : (struct dfs_fault){.status = DFS_NOT_FOUND, .words = "the source does not exist"};
+    if (result->fault.status == DFS_OK && result->entry.is_folder)
+        result->fault =
+            (struct dfs_fault){.status = DFS_IS_A_FOLDER, .words = "the source is a directory; to copy it, use -r"};
+    else
+        result->fault = (struct dfs_fault){.status = DFS_NOT_FOUND, .words = "the source does not exist"};
     cli_job_done(ctx, result);
 }
 
@@ -210,11 +185,11 @@ static void on_copied(void *ctx, struct dfs_result *result)
 static enum dfs_status start_file(struct cli_session *session, struct transfer_job *job, void *ctx)
 {
     const struct cp *cp = ctx;
+    const unsigned flags = cp->shares_all ? DFS_COPY_SHARE_ALL : 0;
 
     (void)snprintf(job->what, sizeof job->what, "COPY %s", job->file->local);
     job->dfs = session->dfs;
-    job->job.id =
-        dfs_start_copy(job->dfs, job->file->local, job->file->path, cp->flags, &cp->how, on_copied, &job->job);
+    job->job.id = dfs_start_copy(job->dfs, job->file->local, job->file->path, flags, &cp->how, on_copied, &job->job);
     return DFS_OK;
 }
 
@@ -224,7 +199,7 @@ static void print_file(const struct cp *cp, const char *source, const char *targ
     char path[CLI_SHOWN_BYTES];
     char sizes[2][CLI_SIZE_BYTES];
 
-    if (cp->cli.json)
+    if (cp->cli->json)
         cli_print_json_line(json_pack("{s:s, s:s, s:o, s:o, s:o, s:o, s:o}", "path", target, "source", source, "file",
                                       cli_json_file(result), "version", cli_json_number(result->entry.version), "size",
                                       cli_json_number(result->count), "transferred",
@@ -245,10 +220,10 @@ static void keep_report(struct tree_run *run, const struct dfs_sync_report *repo
     *(struct dfs_sync_report *)run->ctx = *report;
 }
 
-/* With -r, a file that is named itself keeps as much as one in a directory. Returns the exit code. */
-static enum dfs_status copy_tree(const struct cp *cp, struct cli_session *session, const struct transfer_file *tree)
+/* With -r, a file that is named itself keeps as much as one in a directory. */
+static enum dfs_status copy_tree(const struct cp *cp, const struct transfer_file *tree)
 {
-    struct dfs_sync_report last = {.path = NULL};
+    struct dfs_sync_report last = {.path = nullptr};
     struct tree_run run = {
         {{{DFS_SITE_FIRST, .path = tree->local}, {DFS_SITE_FIRST, .path = tree->path}},
          .put = {.durability = cp->how.durability, .precondition = cp->how.if_absent ? DFS_IF_ABSENT : DFS_IF_ANY},
@@ -256,85 +231,79 @@ static enum dfs_status copy_tree(const struct cp *cp, struct cli_session *sessio
          .removes = cp->is_exact && tree->bytes == 0,
          .is_file = tree->bytes != 0,
          .overwrites = true,
-         .shares_all = (cp->flags & DFS_COPY_SHARE_ALL) != 0,
+         .shares_all = cp->shares_all,
          .weighs_risks = true,
          .nests = tree->is_nested,
          .freezes = true},
-        {session, NULL},
+        {&cp->cli->session, nullptr},
         "COPY",
         tree->path,
-        .json = cp->cli.json,
+        .json = cp->cli->json,
         .is_forced = cp->is_forced,
-        .report = tree->bytes != 0 ? keep_report : NULL,
         .ctx = &last};
-    const enum dfs_status rc = subject_check_path(&run.remote, tree->local) ? tree_run(&run) : DFS_EXISTS;
+    enum dfs_status status = subject_check_path(&run.remote, tree->local);
+
+    if (status != DFS_OK)
+        return status;
+    if (run.policy.is_file)
+        run.report = keep_report;
+    status = tree_run(&run);
     const unsigned long long entries = run.view.seen - 1;
     struct dfs_result result = tree_result(&last.stored, 0);
     char shown[CLI_SHOWN_BYTES];
     char size[CLI_SIZE_BYTES];
 
     result.copied_bytes = run.view.transferred_bytes;
-    if (rc != DFS_OK && tree_run_changes(&run) > 0 && !tree_run_lacks_only_buckets(&run))
+    if (status != DFS_OK && tree_run_changes(&run) > 0 && !tree_run_lacks_only_buckets(&run))
         (void)fprintf(stderr, "dfs: cp: the copy is incomplete; to finish it, copy \"%s/.\" to \"%s\"\n",
                       dfs_quote_text(tree->local).text, dfs_quote_text(tree->path).text);
-    else if (rc == DFS_OK && run.policy.is_file)
+    else if (status == DFS_OK && run.policy.is_file)
         print_file(cp, tree->local, tree->path, &result, last.took_ns / DFS_MILLISECONDS);
-    else if (rc == DFS_OK && run.json)
+    else if (status == DFS_OK && run.json)
         cli_print_json_line(json_pack("{s:s, s:s, s:o, s:o}", "path", tree->path, "source", tree->local, "entries",
                                       cli_json_number(entries), "transferred", cli_json_number(result.copied_bytes)));
-    else if (rc == DFS_OK)
+    else if (status == DFS_OK)
         (void)printf("%s/  %llu entr%s, %s transferred\n", cli_shown(tree->path, shown), entries,
                      entries == 1 ? "y" : "ies", cli_size(result.copied_bytes, size));
-    return rc;
+    return status;
 }
 
-static enum dfs_status copy_all(struct cp *cp, struct cli_session *session)
+static enum dfs_status copy_all(struct cp *cp)
 {
-    enum dfs_status worst = transfer_run(session, &cp->transfer, start_file, file_done, cp, !cp->cli.json);
+    struct cli_session *session = &cp->cli->session;
+    enum dfs_status worst = transfer_run(session, &cp->transfer, start_file, file_done, cp, !cp->cli->json);
 
     beside_check(session, &cp->transfer);
     beside_check_parent(session, &cp->transfer);
-    transfer_say_missing(&cp->transfer, "cp", "copied", NULL, 0);
+    transfer_say_missing(&cp->transfer, "cp", "copied", nullptr, 0);
     for (size_t i = 0; i < cp->directories.count; i++) {
-        const enum dfs_status rc = session->cancelled ? DFS_ABORTED : copy_tree(cp, session, &cp->directories.files[i]);
-
-        worst = cli_worse(worst, rc);
+        if (session->cancelled)
+            return cli_worse(worst, DFS_ABORTED);
+        worst = cli_worse(worst, copy_tree(cp, &cp->directories.files[i]));
     }
     return worst;
 }
 
-enum dfs_status cli_cp(int argc, char **argv)
+static enum dfs_status run_cp(struct cli *cli, struct cp *cp)
 {
-    struct cp cp = {.how = {.size = sizeof cp.how}};
-    struct cli_session session;
-    int at;
-    enum dfs_status rc;
+    cp->cli = cli;
+    cp->how.size = sizeof cp->how;
+    cp->how.durability = (enum dfs_durability)cp->durability;
+    if (cp->is_exact && (!cp->is_recursive || cp->how.if_absent || cli->operands_count > 2))
+        return cli_bad_usage(cli, "--exact needs -r and a single source, and cannot be used with --if-absent");
+    if (cp->is_forced && !cp->is_recursive)
+        return cli_bad_usage(cli, "--force needs -r");
+    enum dfs_status status = cli_connect(cli, "COPY");
 
-    cli_options_init(&cp.cli, "cp", cp_list, sizeof cp_list / sizeof cp_list[0]);
-    while ((at = cli_options_next(&cp.cli, argc, argv)) >= 0) {
-        rc = take_option(&cp, at);
-        if (rc != DFS_OK)
-            return rc;
-    }
-    if (at == DFS_OPTIONS_BAD)
-        return DFS_BAD_USAGE;
-    rc = cli_check_arguments(&cp.cli, 2, INT32_MAX, cp.cli.operands_count == 0 ? "argument SOURCE" : "argument TARGET");
-    if (rc != DFS_OK)
-        return rc;
-    if (cp.is_exact && (!cp.is_recursive || cp.how.if_absent || cp.cli.operands_count > 2))
-        return cli_bad_usage(&cp.cli, "--exact needs -r and a single source, and cannot be used with --if-absent");
-    if (cp.is_forced && !cp.is_recursive)
-        return cli_bad_usage(&cp.cli, "--force needs -r");
-    rc = cli_session_open(&session, &cp.cli, true, "COPY");
-    if (rc != DFS_OK)
-        return rc;
-    rc = collect(&cp, &session);
-    if (rc == DFS_OK && cp.is_recursive)
-        find_xattrs(&cp, &session);
-    if (rc == DFS_OK)
-        rc = copy_all(&cp, &session);
-    cli_session_close(&session);
-    transfer_close(&cp.transfer);
-    transfer_close(&cp.directories);
-    return rc;
+    if (status == DFS_OK)
+        status = collect(cp);
+    if (status == DFS_OK && cp->is_recursive)
+        find_xattrs(cp, &cli->session);
+    if (status == DFS_OK)
+        status = copy_all(cp);
+    transfer_close(&cp->transfer);
+    transfer_close(&cp->directories);
+    return status;
 }
+
+CLI_COMMAND_WITH(cp, run_cp, cp, options, .required = {"argument SOURCE", "argument TARGET"}, .optional = CLI_ANY);

@@ -1,5 +1,6 @@
 /* dfs get: files and folders of the cluster into local files, folders or standard output. */
 #include "apps/cli/admin/servers.h"
+#include "apps/cli/calls.h"
 #include "apps/cli/files/entry.h"
 #include "apps/cli/snapshot/subject.h"
 #include "apps/cli/transfer/overwrites.h"
@@ -11,55 +12,47 @@
 #include "apps/lib/lib.h"
 #include "core/base/assert.h"
 #include "core/base/escape.h"
-#include "core/base/mem.h"
 #include "core/conf/units.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
-enum { GET_RECURSIVE, GET_RANGE, GET_VERSION, GET_PARALLEL, GET_SYNC, GET_PREFER, GET_TREE };
-
-static const struct dfs_option get_list[] = {
-    [GET_RECURSIVE] = {"recursive", 'r', NULL, "download a directory recursively into the directory LOCAL"},
-    [GET_RANGE] = {"range", 0, "A-B", "download only bytes A to B (zero-based, inclusive); \"A-\" reads to the end"},
-    [GET_VERSION] = {"version", 0, "ID", "download this version of the file; default: the current version"},
-    [GET_PARALLEL] = CLI_OPTION_PARALLEL,
-    [GET_SYNC] = {"sync", 0, NULL, "sync the local file to disk before renaming it into place"},
-    [GET_PREFER] = {"prefer", 0, "SERVER", "read the blocks that this data server has only from there"},
-    TREE_OPTIONS,
-    CLI_OPTIONS,
+struct range {
+    bool is_given;
+    uint64_t offset;
+    uint64_t length; /* 0: to the end */
 };
 
 struct get {
+    bool is_recursive;
+    struct range range;
     struct dfs_get_options how;
-    bool recursive;
     const char *prefer;
     struct tree_options tree;
+
+    struct cli *cli;
+    struct transfer files;
     struct transfer outcomes; /* of a tree: only the counts */
-    bool has_range;
-    bool json;
 };
 
-static enum dfs_status take_range(struct get *get, const struct cli *cli)
+static enum dfs_status read_range(struct cli *cli, const struct cli_option *, const char *value, void *field)
 {
-    const char *value = cli->options.value;
     const char *dash = strchr(value, '-');
-    char first[24] = "";
-    int64_t a = 0;
-    int64_t b = INT64_MAX;
+    char digits[24] = "";
+    int64_t first = 0;
+    int64_t last = 0;
 
-    if (dash != NULL && dash != value && (size_t)(dash - value) < sizeof first) {
-        memcpy(first, value, (size_t)(dash - value));
-        if (dfs_count_parse(first, &a, NULL) == DFS_OK && a >= 0 &&
-            (dash[1] == '\0' || (dfs_count_parse(dash + 1, &b, NULL) == DFS_OK && b >= a))) {
-            get->how.offset = (uint64_t)a;
-            get->how.length = dash[1] == '\0' ? 0 : (uint64_t)b - (uint64_t)a + 1;
+    if (dash != nullptr && dash != value && (size_t)(dash - value) < sizeof digits) {
+        memcpy(digits, value, (size_t)(dash - value));
+        const bool has_first = dfs_count_parse(digits, &first, nullptr) == DFS_OK && first >= 0;
+        const bool is_open = dash[1] == '\0';
+
+        if (has_first && (is_open || (dfs_count_parse(dash + 1, &last, nullptr) == DFS_OK && last >= first))) {
+            *(struct range *)field = (struct range){true, (uint64_t)first, is_open ? 0 : (uint64_t)(last - first) + 1};
             return DFS_OK;
         }
     }
@@ -68,27 +61,17 @@ static enum dfs_status take_range(struct get *get, const struct cli *cli)
         dfs_quote_text(value).text);
 }
 
-static enum dfs_status take_option(struct get *get, struct cli *cli, int at)
-{
-    switch (at) {
-    case GET_RECURSIVE:
-        get->recursive = true;
-        return DFS_OK;
-    case GET_RANGE:
-        get->has_range = true;
-        return take_range(get, cli);
-    case GET_VERSION:
-        return cli_read_version(cli, "version", &get->how.version);
-    case GET_PREFER:
-        get->prefer = cli->options.value;
-        return DFS_OK;
-    case GET_PARALLEL:
-        return cli_read_parallel(cli);
-    default:
-        get->how.sync |= at == GET_SYNC;
-        return at >= GET_TREE ? tree_options_take(cli, &get->tree, at - GET_TREE) : DFS_OK;
-    }
-}
+static const struct cli_option options[] = {
+    CLI_FLAG(get, is_recursive, "recursive", 'r', "download a directory recursively into the directory LOCAL"),
+    CLI_READ(get, range, struct range, read_range, "range", 0, "A-B",
+             "download only bytes A to B (zero-based, inclusive); \"A-\" reads to the end"),
+    CLI_VERSION(get, how.version, "version", 0, "ID",
+                "download this version of the file; default: the current version"),
+    CLI_PARALLEL,
+    CLI_FLAG(get, how.sync, "sync", 0, "sync the local file to disk before renaming it into place"),
+    CLI_TEXT(get, prefer, "prefer", 0, "SERVER", "read the blocks that this data server has only from there"),
+    TREE_OPTIONS(get),
+};
 
 /* Returns the descriptor that the name stands for; -1: none. Opening /dev/stdout by name would write from the beginning
  * of the file, or replace it while other programs hold it: `dfs get PATH /dev/stdout >> log`. */
@@ -103,7 +86,7 @@ static int descriptor_of(const char *local)
         return STDERR_FILENO;
     for (size_t i = 0; i < sizeof folders / sizeof folders[0]; i++)
         if (strncmp(local, folders[i], strlen(folders[i])) == 0 &&
-            dfs_count_parse(local + strlen(folders[i]), &number, NULL) == DFS_OK && number >= 0 && number <= INT_MAX)
+            dfs_count_parse(local + strlen(folders[i]), &number, nullptr) == DFS_OK && number >= 0 && number <= INT_MAX)
             return (int)number;
     return -1;
 }
@@ -155,20 +138,21 @@ static void print_file(const struct get *get, const char *path, const char *loca
                        uint64_t ms)
 {
     const struct dfs_entry *entry = &result->entry;
-    const bool is_special = entry->target != NULL || entry->special != 0;
+    const bool is_special = entry->target != nullptr || entry->special != 0;
     char shown[2][CLI_SHOWN_BYTES];
 
-    if (get->json && is_special)
+    if (get->cli->json && is_special)
         cli_print_json_line(json_pack("{s:s, s:o, s:o, s:s*, s:s}", "path", path, "local", cli_json_name(local),
                                       "version", cli_json_number(entry->version), "target", entry->target, "kind",
                                       entry_kind_name(entry)));
-    else if (get->json)
+    else if (get->cli->json)
         cli_print_json_line(json_pack("{s:s, s:o, s:o, s:o, s:o, s:o}", "path", path, "local", cli_json_name(local),
                                       "file", cli_json_file(result), "version", cli_json_number(entry->version), "size",
                                       cli_json_number(result->count), "ms", cli_json_number(ms)));
+    else if (entry->target != nullptr)
+        (void)printf("%s  link to %s\n", cli_shown(local, shown[0]), cli_shown(entry->target, shown[1]));
     else if (is_special)
-        (void)printf("%s  %s%s\n", cli_shown(local, shown[0]), entry->target != NULL ? "link to " : "",
-                     entry->target != NULL ? cli_shown(entry->target, shown[1]) : entry_kind_name(entry));
+        (void)printf("%s  %s\n", cli_shown(local, shown[0]), entry_kind_name(entry));
     else
         (void)printf("%s  version %llu, %s, %llu ms\n", cli_shown(local, shown[0]), (unsigned long long)entry->version,
                      cli_size(result->count, shown[1]), (unsigned long long)ms);
@@ -180,7 +164,6 @@ static void file_done(const struct transfer_job *job, uint64_t ms, void *ctx)
         print_file(ctx, job->file->path, job->file->local, &job->job.result, ms);
 }
 
-/* -1, or the exit code. */
 static enum dfs_status collect(const struct cli *cli, struct transfer *transfer)
 {
     const int paths = cli->operands_count - 1;
@@ -188,23 +171,22 @@ static enum dfs_status collect(const struct cli *cli, struct transfer *transfer)
     const bool is_output = descriptor_of(local) >= 0;
     const bool is_below = !is_output && dfs_directory_exists(local);
 
+    if (paths > 1 && is_output)
+        return cli_bad_usage(cli, "only one file can be written to standard output; unexpected argument \"%s\"",
+                             dfs_quote_text(cli->operands[1]).text);
     if (paths > 1 && !is_below)
-        return cli_bad_usage(cli,
-                             is_output ? "only one file can be written to standard output; unexpected argument \"%s\""
-                                       : "target \"%s\" is not a directory, but several paths were given",
-                             dfs_quote_text(is_output ? cli->operands[1] : local).text);
+        return cli_bad_usage(cli, "target \"%s\" is not a directory, but several paths were given",
+                             dfs_quote_text(local).text);
     for (int i = 0; i < paths; i++) {
         const char *path;
-        const enum dfs_status bad = cli_take_path(cli, cli->operands[i], &path);
-        char *base = bad == DFS_OK ? dfs_path_base(path) : NULL;
-        char *target = is_below && bad == DFS_OK ? dfs_path_join(local, dfs_path_unescape(base)) : NULL;
+        const enum dfs_status status = cli_take_path(cli, cli->operands[i], &path);
 
-        if (bad != DFS_OK)
-            return bad;
+        if (status != DFS_OK)
+            return status;
+        CLI_OWNED char *base = dfs_path_base(path);
+        CLI_OWNED char *below = dfs_path_join(local, dfs_path_unescape(base));
 
-        transfer_add(transfer, target != NULL ? target : local, path, DFS_SIZE_UNKNOWN);
-        dfs_free(target);
-        dfs_free(base);
+        transfer_add(transfer, is_below ? below : local, path, DFS_SIZE_UNKNOWN);
     }
     return transfer_check_names(cli, transfer, true);
 }
@@ -221,35 +203,30 @@ static enum dfs_status sync_descriptor(const char *what, const char *local)
 
 /* dfs get ---------------------------------------------------------------------------------------------------------- */
 
-static enum dfs_status get_files(struct get *get, const struct cli *cli)
+static enum dfs_status get_files(struct get *get)
 {
     static const struct transfer_words words[] = {{DFS_IS_A_FOLDER, "is a directory; use -r to download it"},
-                                                  {DFS_OK, NULL}};
+                                                  {DFS_OK, nullptr}};
+    struct cli *cli = get->cli;
+    struct cli_session *session = &cli->session;
     const char *local = cli->operands[cli->operands_count - 1];
-    struct transfer transfer = {.words = words};
-    struct cli_session session;
     char what[TRANSFER_WHAT_BYTES];
-    enum dfs_status rc = collect(cli, &transfer);
 
-    if (rc == DFS_OK) {
-        DFS_ASSERT(transfer.files != NULL);
-        (void)snprintf(what, sizeof what, "GET %s", transfer.files[0].path);
-        rc = cli_session_open(&session, cli, true, what);
-        if (rc == DFS_OK) {
-            if (get->prefer != NULL)
-                rc = cli_server_find_running(&session, what, get->prefer, &session.dfs->prefer);
-            /* A user who names only the directory may not know which files it has. */
-            if (rc == DFS_OK && (get->tree.given & 1u << TREE_FORCE) == 0 && dfs_directory_exists(local))
-                rc = overwrites_check_get(&session, &transfer, local);
-            if (rc == DFS_OK)
-                rc = transfer_run(&session, &transfer, start_file, file_done, get, !cli->json);
-            if (rc == DFS_OK && get->how.sync)
-                rc = sync_descriptor(what, transfer.files[0].local);
-            cli_session_close(&session);
-        }
-    }
-    transfer_close(&transfer);
-    return rc;
+    DFS_ASSERT(get->files.count > 0);
+    get->files.words = words;
+    (void)snprintf(what, sizeof what, "GET %s", get->files.files[0].path);
+    enum dfs_status status = cli_connect(cli, what);
+
+    if (status == DFS_OK && get->prefer != nullptr)
+        status = cli_server_find_running(session, what, get->prefer, &session->dfs->prefer);
+    /* A user who names only the directory may not know which files it has. */
+    if (status == DFS_OK && !get->tree.is_forced && dfs_directory_exists(local))
+        status = overwrites_check_get(session, &get->files, local);
+    if (status == DFS_OK)
+        status = transfer_run(session, &get->files, start_file, file_done, get, !cli->json);
+    if (status == DFS_OK && get->how.sync)
+        status = sync_descriptor(what, get->files.files[0].local);
+    return status;
 }
 
 /* dfs get -r ------------------------------------------------------------------------------------------------------- */
@@ -265,123 +242,120 @@ static void entry_done(struct tree_run *run, const struct dfs_sync_report *repor
     if (report->news > DFS_SYNC_MODIFIED || item->kind == DFS_KIND_FOLDER || !dfs_output_is_open())
         return;
     get->outcomes.done++;
-    result.entry.target = item->kind == DFS_KIND_LINK ? item->target.at : NULL;
+    result.entry.target = item->kind == DFS_KIND_LINK ? item->target.at : nullptr;
     (void)dfs_tree_path("", report->path, paths[0]);
     (void)dfs_tree_path(run->policy.trees[DFS_TARGET].path, dfs_path_unescape(paths[0]), paths[1]);
     print_file(get, dfs_tree_path(run->shown, report->path, paths[0]), paths[1], &result,
                report->took_ns / DFS_MILLISECONDS);
 }
 
-static enum dfs_status write_tree(struct get *get, struct cli_session *session, const char *path, const char *local,
-                                  bool is_file)
+static enum dfs_status write_tree(struct get *get, const char *path, const char *local, bool is_file)
 {
     struct tree_run run = {{{{DFS_SITE_FIRST, .path = path}, {DFS_SITE_LOCAL, .path = local}}, .is_file = is_file},
-                           {session, NULL},
+                           {&get->cli->session, nullptr},
                            "GET",
                            path,
-                           .json = get->json,
+                           .json = get->cli->json,
                            .syncs = get->how.sync,
                            .report = entry_done,
                            .ctx = get};
-    enum dfs_status rc = subject_check_path(&run.remote, path) ? tree_options_run(&run, &get->tree, "") : DFS_EXISTS;
-    const int fd = run.syncs && run.view.has_changed ? open(local, O_RDONLY | O_CLOEXEC) : -1;
+    enum dfs_status status = subject_check_path(&run.remote, path);
 
-    if (run.syncs && run.view.has_changed && syncfs(fd) != 0) /* for the names */
-        rc = cli_fail("GET", DFS_IO, strerror(errno));
-    if (fd >= 0)
-        (void)close(fd);
+    if (status == DFS_OK)
+        status = tree_options_run(&run, &get->tree, "");
+    if (run.syncs && run.view.has_changed) {
+        const int fd = open(local, O_RDONLY | O_CLOEXEC);
+
+        if (syncfs(fd) != 0) /* for the names */
+            status = cli_fail("GET", DFS_IO, strerror(errno));
+        if (fd >= 0)
+            (void)close(fd);
+    }
     get->outcomes.count = get->outcomes.done + get->outcomes.failed;
-    transfer_say_missing(&get->outcomes, "get", "written", NULL, 0);
-    return rc;
+    transfer_say_missing(&get->outcomes, "get", "written", nullptr, 0);
+    return status;
 }
 
-static enum dfs_status check_folder(const struct get *get, const struct cli *cli)
+static enum dfs_status check_folder(const struct get *get)
 {
+    const struct cli *cli = get->cli;
     const char *local = cli->operands[1];
 
-    if (get->has_range || get->how.version != 0)
+    if (get->range.is_given || get->how.version != 0)
         return cli_bad_usage(cli, "--range and --version cannot be used with -r");
-    if (get->prefer != NULL)
+    if (get->prefer != nullptr)
         return cli_bad_usage(cli, "--prefer cannot be used with -r");
     /* To cp and rsync, "DIR/" and "." mean "into", so the user may not mean this directory itself. */
-    if ((get->tree.given & 1u << TREE_DELETE) != 0 && (dfs_tree_is_directory(local) || local[strlen(local) - 1] == '.'))
-        return cli_bad_usage(
-            cli,
-            "--delete would remove everything else in \"%s\"; name the copy itself, as in PARENT/NAME, without a final slash or dot",
-            dfs_quote_text(local).text);
+    if (get->tree.deletes && (dfs_tree_is_directory(local) || local[strlen(local) - 1] == '.'))
+        return cli_bad_usage(cli,
+                             "--delete would remove everything else in \"%s\"; name the copy itself, as in "
+                             "PARENT/NAME, without a final slash or dot",
+                             dfs_quote_text(local).text);
     if (descriptor_of(local) >= 0 || (dfs_file_exists(local) && !dfs_directory_exists(local)))
         return cli_bad_usage(cli, "target \"%s\" must be a directory when -r is used", dfs_quote_text(local).text);
     return DFS_OK;
 }
 
 /* Writes everything below a folder of the cluster. A path without a folder may be a file. */
-static enum dfs_status get_folder(struct get *get, const struct cli *cli)
+static enum dfs_status get_folder(struct get *get)
 {
+    struct cli *cli = get->cli;
+    const struct remote remote = {&cli->session, nullptr};
     char folder[DFS_PATH_BYTES_MAX + 1];
-    struct transfer single = {0};
     struct dfs_tree_entry entry;
-    struct cli_session session;
-    enum dfs_status rc = cli_take_folder(cli, cli->operands[0], folder);
+    enum dfs_status status = cli_take_folder(cli, cli->operands[0], folder);
 
-    if (rc == DFS_OK)
-        rc = check_folder(get, cli);
-    if (rc != DFS_OK)
-        return rc;
-    rc = cli_session_open(&session, cli, true, "GET");
-    if (rc != DFS_OK)
-        return rc;
-    const struct remote remote = {&session, NULL};
-    const enum dfs_status status = remote_look(&remote, (struct dfs_w_past){.tick = 0}, folder, DFS_KIND_ANY, &entry);
-
+    if (status == DFS_OK)
+        status = check_folder(get);
+    if (status == DFS_OK)
+        status = cli_connect(cli, "GET");
+    if (status != DFS_OK)
+        return status;
+    if (remote_look(&remote, (struct dfs_w_past){.tick = 0}, folder, DFS_KIND_ANY, &entry) != DFS_OK)
+        return fault_report("GET", folder);
+    if (entry.item.kind == DFS_KIND_FOLDER)
+        return write_tree(get, folder, cli->operands[1], false);
     const char *slash = strrchr(folder, '/');
-    bool is_plain_file = false;
 
-    if (entry.item.kind == DFS_KIND_FOLDER) {
-        rc = write_tree(get, &session, folder, cli->operands[1], false);
-    } else if (status != DFS_OK) {
-        rc = fault_report("GET", folder);
-    } else if (!patterns_exclude(&get->tree.patterns, slash != NULL ? slash + 1 : folder)) {
-        rc = collect(cli, &single);
-        is_plain_file = single.count == 0 || (entry.state.has_xattrs == 0 && get->tree.given == 0);
-        if (rc == DFS_OK && !is_plain_file)
-            rc = write_tree(get, &session, folder, single.files[0].local, true);
-    }
-    transfer_close(&single);
-    cli_session_close(&session);
-    return rc == DFS_OK && is_plain_file ? get_files(get, cli) : rc;
+    if (patterns_exclude(&get->tree.patterns, slash != nullptr ? slash + 1 : folder))
+        return DFS_OK;
+    status = collect(cli, &get->files);
+    if (status != DFS_OK)
+        return status;
+    if (entry.state.has_xattrs != 0 || tree_options_any(&get->tree))
+        return write_tree(get, folder, get->files.files[0].local, true);
+    return get_files(get);
 }
 
-static enum dfs_status run_command(struct get *get, int argc, char **argv)
+static enum dfs_status run_get(struct cli *cli, struct get *get)
 {
-    struct cli cli;
-    int at;
-    enum dfs_status rc;
+    get->cli = cli;
+    get->how.size = sizeof get->how;
+    get->how.offset = get->range.offset;
+    get->how.length = get->range.length;
+    if (get->is_recursive && cli->operands_count > 2)
+        return cli_refuse_surplus(cli, cli->operands[2]);
+    enum dfs_status status = tree_options_check(cli, &get->tree, get->is_recursive);
 
-    cli_options_init(&cli, "get", get_list, sizeof get_list / sizeof get_list[0]);
-    while ((at = cli_options_next(&cli, argc, argv)) >= 0) {
-        rc = take_option(get, &cli, at);
-        if (rc != DFS_OK)
-            return rc;
-    }
-    if (at == DFS_OPTIONS_BAD)
-        return DFS_BAD_USAGE;
-    get->json = cli.json;
-    rc = cli_check_arguments(&cli, 2, get->recursive ? 2 : INT32_MAX,
-                             cli.operands_count == 0 ? "argument PATH" : "argument LOCAL");
-    if (rc != DFS_OK || (rc = tree_options_check(&cli, &get->tree, get->recursive)) != DFS_OK)
-        return rc;
-    if (get->recursive)
-        return get_folder(get, &cli);
-    if (get->how.version != 0 && cli.operands_count > 2)
-        return cli_bad_usage(&cli, "--version cannot be used with several paths");
-    return get_files(get, &cli);
+    if (status != DFS_OK)
+        return status;
+    if (get->is_recursive)
+        return get_folder(get);
+    if (get->how.version != 0 && cli->operands_count > 2)
+        return cli_bad_usage(cli, "--version cannot be used with several paths");
+    status = collect(cli, &get->files);
+    if (status != DFS_OK)
+        return status;
+    return get_files(get);
 }
 
-enum dfs_status cli_get(int argc, char **argv)
+static void close_get(void *given)
 {
-    struct get get = {.how = {.size = sizeof get.how}};
-    const enum dfs_status rc = run_command(&get, argc, argv);
+    struct get *get = given;
 
-    patterns_close(&get.tree.patterns);
-    return rc;
+    transfer_close(&get->files);
+    patterns_close(&get->tree.patterns);
 }
+
+CLI_COMMAND_WITH(get, run_get, get, options, .required = {"argument PATH", "argument LOCAL"}, .optional = CLI_ANY,
+                 .close = close_get);

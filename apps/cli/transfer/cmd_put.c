@@ -1,4 +1,5 @@
 /* dfs put: local files, directories or standard input into the cluster. */
+#include "apps/cli/calls.h"
 #include "apps/cli/files/beside.h"
 #include "apps/cli/files/entry.h"
 #include "apps/cli/transfer/tree_options.h"
@@ -8,8 +9,6 @@
 #include "apps/common/os/output.h"
 #include "apps/lib/inside.h"
 #include "core/base/escape.h"
-#include "core/base/mem.h"
-#include "core/base/minmax.h"
 #include "core/conf/units.h"
 
 #include <stdio.h>
@@ -19,93 +18,54 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
-enum {
-    PUT_RECURSIVE,
-    PUT_ACK,
-    PUT_DURABILITY,
-    PUT_IF_ABSENT,
-    PUT_IF_VERSION,
-    PUT_BLOCK_SIZE,
-    PUT_GROWING,
-    PUT_PARALLEL,
-    PUT_TREE,
-};
-
-static const struct dfs_option put_list[] = {
-    [PUT_RECURSIVE] = {"recursive", 'r', NULL, "upload directories recursively"},
-    [PUT_ACK] = {"ack", 0, "all|quorum|available",
-                 "wait for all replicas, a majority, or all but absent ones; default: the cluster's setting"},
-    [PUT_DURABILITY] = {"durability", 0, "sync|async",
-                        "async: acknowledge before the data is synced to disk; default: the cluster's setting"},
-    [PUT_IF_ABSENT] = {"if-absent", 0, NULL, "fail if the path already exists"},
-    [PUT_IF_VERSION] = {"if-version", 0, "ID", "fail unless the stored file currently has this version number"},
-    [PUT_BLOCK_SIZE] = {"block-size", 0, "SIZE", "block size, such as 4MB; default: chosen by the cluster"},
-    [PUT_GROWING] = {"growing", 0, NULL,
-                     "allow files, such as logs, to grow during the upload; the added data is not stored"},
-    [PUT_PARALLEL] = CLI_OPTION_PARALLEL,
-    TREE_OPTIONS,
-    {"repair", 0, NULL, "with -r: replace only the stored files that have lost blocks"},
-    CLI_OPTIONS,
-};
+#define GROUP_PRECONDITION (TREE_GROUP_MODE + 1)
 
 struct put {
+    bool is_recursive;
+    int ack, durability; /* the words are in the order of their enums */
+    struct dfs_put_options how;
+    struct tree_options tree;
+
+    struct cli *cli;
     struct transfer files, outcomes; /* the latter has only counts, of the files in the trees too */
     struct transfer trees;           /* directories, and files that need the tree engine */
     struct transfer names;           /* all files that are known before the upload */
     struct transfer_left_out devices;
-    struct tree_options tree;
     bool nests; /* the sources go below the target, under their own names */
-    struct dfs_put_options how;
-    bool recursive;
-    bool json;
 };
 
-/* Options ---------------------------------------------------------------------------------------------------------- */
-
-static enum dfs_status take_option(struct put *put, struct cli *cli, int at)
+static enum dfs_status read_block_size(struct cli *cli, const struct cli_option *, const char *value, void *field)
 {
-    const char *value = cli->options.value;
     struct dfs_why why;
-    int64_t number = 0;
-    int word = 0;
-    enum dfs_status rc;
+    int64_t bytes = 0;
 
-    switch (at) {
-    case PUT_RECURSIVE:
-        put->recursive = true;
-        return DFS_OK;
-    case PUT_ACK:
-        rc = cli_read_word(cli, "ack", "all|quorum|available", &word);
-        put->how.ack = (enum dfs_ack)(DFS_ACK_ALL + word);
-        return rc;
-    case PUT_DURABILITY:
-        rc = cli_read_word(cli, "durability", "sync|async", &word);
-        put->how.durability = word == 1 ? DFS_DURABILITY_ASYNC : DFS_DURABILITY_SYNC;
-        return rc;
-    case PUT_IF_ABSENT:
-        put->how.if_absent = true;
-        put->how.if_version = 0;
-        return DFS_OK;
-    case PUT_IF_VERSION:
-        put->how.if_absent = false;
-        return cli_read_version(cli, "if-version", &put->how.if_version);
-    case PUT_BLOCK_SIZE:
-        if (dfs_size_parse(value, &number, &why) != DFS_OK)
-            return cli_bad_usage(cli, "--block-size: %s", why.text);
-        if (number < DFS_BLOCK_BYTES_MIN || number > DFS_BLOCK_BYTES_MAX)
-            return cli_bad_usage(cli, "--block-size: %s must be from %s to %s", dfs_quote_text(value).text,
-                                 dfs_size_text(DFS_BLOCK_BYTES_MIN).text, dfs_size_text(DFS_BLOCK_BYTES_MAX).text);
-        put->how.block_bytes = (uint32_t)number;
-        return DFS_OK;
-    case PUT_GROWING:
-        put->how.growing = true;
-        return DFS_OK;
-    case PUT_PARALLEL:
-        return cli_read_parallel(cli);
-    default:
-        return tree_options_take(cli, &put->tree, at - PUT_TREE);
-    }
+    if (dfs_size_parse(value, &bytes, &why) != DFS_OK)
+        return cli_bad_usage(cli, "--block-size: %s", why.text);
+    if (bytes < DFS_BLOCK_BYTES_MIN || bytes > DFS_BLOCK_BYTES_MAX)
+        return cli_bad_usage(cli, "--block-size: %s must be from %s to %s", dfs_quote_text(value).text,
+                             dfs_size_text(DFS_BLOCK_BYTES_MIN).text, dfs_size_text(DFS_BLOCK_BYTES_MAX).text);
+    *(uint32_t *)field = (uint32_t)bytes;
+    return DFS_OK;
 }
+
+static_assert(DFS_ACK_ALL == 1 && DFS_ACK_QUORUM == 2 && DFS_ACK_AVAILABLE == 3);
+
+static const struct cli_option options[] = {
+    CLI_FLAG(put, is_recursive, "recursive", 'r', "upload directories recursively"),
+    CLI_WORD(put, ack, "all|quorum|available", "ack", 0, "all|quorum|available",
+             "wait for all replicas, a majority, or all but absent ones; default: the cluster's setting"),
+    TRANSFER_DURABILITY(put, "async: acknowledge before the data is synced to disk; default: the cluster's setting"),
+    CLI_FLAG(put, how.if_absent, "if-absent", 0, "fail if the path already exists", .group = GROUP_PRECONDITION),
+    CLI_VERSION(put, how.if_version, "if-version", 0, "ID",
+                "fail unless the stored file currently has this version number", .group = GROUP_PRECONDITION),
+    CLI_READ(put, how.block_bytes, uint32_t, read_block_size, "block-size", 0, "SIZE",
+             "block size, such as 4MB; default: chosen by the cluster"),
+    CLI_FLAG(put, how.growing, "growing", 0,
+             "allow files, such as logs, to grow during the upload; the added data is not stored"),
+    CLI_PARALLEL,
+    TREE_OPTIONS(put),
+    CLI_FLAG(put, tree.repairs, "repair", 0, "with -r: replace only the stored files that have lost blocks"),
+};
 
 /* Which local file gets which path --------------------------------------------------------------------------------- */
 
@@ -126,29 +86,36 @@ static void note_file(struct tree_run *run, const struct dfs_sync_report *report
                            dfs_tree_path(run->shown, report->path, paths[1]), 0);
 }
 
-/* Directories with overlapping targets are merged, unless two of their files collide. Returns -1, or the exit code. */
-static enum dfs_status check_overlap(struct put *put, const struct cli *cli, struct cli_session *session)
+static bool contains_another(const struct transfer_file *directory, const struct transfer *others)
 {
-    struct transfer *names = &put->names;
+    for (size_t i = 0; i < others->count; i++) {
+        if (&others->files[i] != directory && dfs_tree_contains(directory->path, others->files[i].path))
+            return true;
+    }
+    return false;
+}
+
+/* Directories with overlapping targets are merged, unless two of their files collide. */
+static enum dfs_status check_overlap(struct put *put)
+{
     bool overlaps = false;
 
-    for (size_t i = 0; i < put->trees.count; i++)
-        for (size_t k = 0; put->trees.files[i].bytes == 0 && k < put->trees.count + put->files.count; k++)
-            overlaps |= k != i &&
-                        dfs_tree_contains(
-                            put->trees.files[i].path,
-                            (k < put->trees.count ? put->trees.files[k] : put->files.files[k - put->trees.count]).path);
-    if (overlaps && (put->tree.given & 1u << TREE_DELETE) != 0)
-        return cli_bad_usage(cli, "with --delete, each directory needs a target of its own");
+    for (size_t i = 0; i < put->trees.count; i++) {
+        const struct transfer_file *tree = &put->trees.files[i];
+
+        overlaps |= tree->bytes == 0 && (contains_another(tree, &put->trees) || contains_another(tree, &put->files));
+    }
+    if (overlaps && put->tree.deletes)
+        return cli_bad_usage(put->cli, "with --delete, each directory needs a target of its own");
     for (size_t i = 0; overlaps && i < put->trees.count; i++)
         (void)tree_run(
             &(struct tree_run){{{{DFS_SITE_LOCAL, .path = put->trees.files[i].local}}, .mode = DFS_SYNC_LIST},
-                               {session, NULL},
+                               {&put->cli->session, nullptr},
                                .shown = put->trees.files[i].path,
                                .is_quiet = true,
                                .report = note_file,
-                               .ctx = names});
-    return transfer_check_names(cli, names, false);
+                               .ctx = &put->names});
+    return transfer_check_names(put->cli, &put->names, false);
 }
 
 /* "." and ".." are no names to store under: the files in them go right below the path. */
@@ -160,77 +127,90 @@ static bool has_name(const char *base)
 /* As with rsync, patterns see a directory's own name if it is stored under that name, and was typed without a slash. */
 static const char *top_of(const struct put *put, const char *local, char ret_top[PATH_MAX])
 {
-    char *base = dfs_path_base(local);
-    const bool is_named = put->nests && has_name(base) && !dfs_tree_is_directory(local);
+    CLI_OWNED char *base = dfs_path_base(local);
 
-    (void)snprintf(ret_top, PATH_MAX, "%s%s", is_named ? base : "", is_named ? "/" : "");
-    dfs_free(base);
+    ret_top[0] = '\0';
+    if (put->nests && has_name(base) && !dfs_tree_is_directory(local))
+        (void)snprintf(ret_top, PATH_MAX, "%s/", base);
     return ret_top;
 }
 
 static bool is_excluded(const struct put *put, const char *local)
 {
-    char *base = dfs_path_base(local);
+    CLI_OWNED char *base = dfs_path_base(local);
     char top[PATH_MAX];
-    const char *name = dfs_directory_exists(local) ? top_of(put, local, top) : base;
-    const bool is_excluded = name[0] != '\0' && patterns_exclude(&put->tree.patterns, name);
+    const char *name = base;
 
-    dfs_free(base);
-    return is_excluded;
+    if (dfs_directory_exists(local))
+        name = top_of(put, local, top);
+    return name[0] != '\0' && patterns_exclude(&put->tree.patterns, name);
 }
 
-/* Names the targets as cp does: several files, or a path that ends in "/", go below the path under their own names.
- * Returns -1, or the exit code. */
-static enum dfs_status collect(struct put *put, const struct cli *cli)
+static enum dfs_status add_source(struct put *put, const char *local, const char *path)
 {
+    CLI_OWNED char *base = dfs_path_base(local);
+    const bool is_input = strcmp(local, "-") == 0;
+    const bool is_directory = !is_input && dfs_directory_exists(local);
+    const bool is_nested = put->nests && has_name(base);
+    const char *name = "";
+    char room[PATH_MAX];
+    char target[DFS_TREE_PATH_BYTES];
+
+    if (is_input && put->nests)
+        return cli_bad_usage(put->cli, "to upload standard input, the target must be the path of a file, not \"%s\"",
+                             dfs_quote_text(path).text);
+    if (is_directory && !put->is_recursive)
+        return cli_bad_usage(put->cli, "%s is a directory; use -r to upload it", dfs_quote_text(local).text);
+    if (is_nested) /* A name that is too long stays as it is, and fails when it is stored. */
+        name = dfs_path_escape(base, room) ? room : base;
+    (void)dfs_tree_path(path, name, target);
+    const uint64_t bytes = size_of(local);
+    const bool keeps_xattrs =
+        put->is_recursive && !is_input && bytes != DFS_SIZE_UNKNOWN && listxattr(local, nullptr, 0) > 0;
+
+    if (is_directory || keeps_xattrs || tree_options_any(&put->tree)) {
+        const char *source = local;
+
+        if (!is_directory && realpath(local, room) != nullptr)
+            source = room;
+        transfer_add(&put->trees, source, target, !is_directory)->is_nested = is_nested;
+    } else {
+        transfer_add(&put->files, local, target, bytes);
+    }
+    if (!is_directory)
+        transfer_add(&put->names, local, target, 0);
+    return DFS_OK;
+}
+
+/* Names the targets as cp does: several files, or a path that ends in "/", go below the path under their own names. */
+static enum dfs_status collect(struct put *put)
+{
+    const struct cli *cli = put->cli;
     const int locals = cli->operands_count - 1;
     const char *typed = cli->operands[locals];
-    /* With -r, "." is more likely the operand of a get, and --delete would then empty the cluster. */
-    const bool is_top = !put->recursive && (strcmp(typed, ".") == 0 || strcmp(typed, "./") == 0);
-    const char *path = is_top ? "" : cli_path(typed);
-    const size_t bytes = strlen(path);
-    const bool is_folder = bytes == 0 || path[bytes - 1] == '/';
-    const bool is_below = locals > 1 || is_folder;
+    const char *path = cli_path(typed);
     char folder[DFS_PATH_BYTES_MAX + 1];
-    enum dfs_status rc = is_folder ? cli_take_folder(cli, path, folder) : cli_take_path(cli, path, &path);
+    enum dfs_status status;
 
-    if (is_folder && rc == DFS_OK)
+    /* With -r, "." is more likely the operand of a get, and --delete would then empty the cluster. */
+    if (!put->is_recursive && (strcmp(typed, ".") == 0 || strcmp(typed, "./") == 0))
+        path = "";
+    const bool is_folder = path[0] == '\0' || path[strlen(path) - 1] == '/';
+
+    if (is_folder) {
+        status = cli_take_folder(cli, path, folder);
         path = folder;
-    put->nests = is_below;
-    for (int i = 0; i < locals && rc == DFS_OK; i++) {
-        const char *local = cli->operands[i];
-
-        if (put->tree.patterns.count > 0 && is_excluded(put, local))
-            continue;
-        const bool is_input = strcmp(local, "-") == 0;
-        char *base = dfs_path_base(local);
-        const bool is_directory = !is_input && dfs_directory_exists(local);
-        char name[PATH_MAX];
-        char target[DFS_TREE_PATH_BYTES];
-
-        /* A name that is too long stays as it is, and fails when it is stored. */
-        (void)dfs_tree_path(path,
-                            !is_below || !has_name(base)  ? ""
-                            : dfs_path_escape(base, name) ? name
-                                                          : base,
-                            target);
-        if (is_input && is_below)
-            rc = cli_bad_usage(cli, "to upload standard input, the target must be the path of a file, not \"%s\"",
-                               dfs_quote_text(path).text);
-        else if (is_directory && !put->recursive)
-            rc = cli_bad_usage(cli, "%s is a directory; use -r to upload it", dfs_quote_text(local).text);
-        else if (is_directory || put->tree.given != 0 ||
-                 (put->recursive && !is_input && size_of(local) != DFS_SIZE_UNKNOWN && listxattr(local, NULL, 0) > 0))
-            transfer_add(&put->trees, !is_directory && realpath(local, name) != NULL ? name : local, target,
-                         !is_directory)
-                ->is_nested = is_below && has_name(base);
-        else
-            transfer_add(&put->files, local, target, size_of(local));
-        if (!is_directory)
-            transfer_add(&put->names, local, target, 0);
-        dfs_free(base);
+    } else {
+        status = cli_take_path(cli, path, &path);
     }
-    return rc == DFS_OK ? transfer_check_names(cli, &put->names, false) : rc;
+    put->nests = locals > 1 || is_folder;
+    for (int i = 0; i < locals && status == DFS_OK; i++) {
+        if (put->tree.patterns.count == 0 || !is_excluded(put, cli->operands[i]))
+            status = add_source(put, cli->operands[i], path);
+    }
+    if (status != DFS_OK)
+        return status;
+    return transfer_check_names(cli, &put->names, false);
 }
 
 /* Uploading -------------------------------------------------------------------------------------------------------- */
@@ -283,20 +263,23 @@ static void print_file(const struct put *put, const char *path, const struct dfs
     char shown[CLI_SHOWN_BYTES];
     char size[CLI_SIZE_BYTES];
 
-    if (put->json)
-        cli_print_json_line(json_pack(
-            "{s:s, s:o*, s:o, s:o, s:o, s:o*, s:s*, s:o}", "path", path, "file", is_file ? cli_json_file(result) : NULL,
-            "version", cli_json_number(entry->version), "size", cli_json_number(result->count), "blocks",
-            cli_json_number(entry->blocks), "replicas_durable", is_file ? cli_json_number(result->copies) : NULL,
-            "kind", is_file ? NULL : entry_kind_name(entry), "ms", cli_json_number(ms)));
-    else if (is_file && result->copies == 0 && put->tree.given != 0)
+    if (put->cli->json && is_file)
+        cli_print_json_line(json_pack("{s:s, s:o*, s:o, s:o, s:o, s:o, s:o}", "path", path, "file",
+                                      cli_json_file(result), "version", cli_json_number(entry->version), "size",
+                                      cli_json_number(result->count), "blocks", cli_json_number(entry->blocks),
+                                      "replicas_durable", cli_json_number(result->copies), "ms", cli_json_number(ms)));
+    else if (put->cli->json)
+        cli_print_json_line(json_pack("{s:s, s:o, s:o, s:o, s:s*, s:o}", "path", path, "version",
+                                      cli_json_number(entry->version), "size", cli_json_number(result->count), "blocks",
+                                      cli_json_number(entry->blocks), "kind", entry_kind_name(entry), "ms",
+                                      cli_json_number(ms)));
+    else if (is_file && result->copies == 0 && tree_options_any(&put->tree))
         (void)printf("%s  version %llu, %s, %llu ms\n", cli_shown(path, shown), (unsigned long long)entry->version,
                      cli_size(result->count, size), (unsigned long long)ms);
     else if (is_file)
         (void)printf("%s  version %llu, %s in %u block%s, %u durable replica%s, %llu ms\n", cli_shown(path, shown),
                      (unsigned long long)entry->version, cli_size(result->count, size), entry->blocks,
-                     entry->blocks == 1 ? "" : "s", result->copies, result->copies == 1 ? "" : "s",
-                     (unsigned long long)ms);
+                     cli_plural(entry->blocks), result->copies, cli_plural(result->copies), (unsigned long long)ms);
     else
         (void)printf("%s  %s, %llu ms\n", cli_shown(path, shown), entry_kind_name(entry), (unsigned long long)ms);
 }
@@ -324,45 +307,50 @@ static void entry_done(struct tree_run *run, const struct dfs_sync_report *repor
     }
 }
 
-/* Returns the exit code, which is 1 if only devices and the like were left out. */
-static enum dfs_status put_tree(struct put *put, struct cli_session *session, const struct transfer_file *tree)
+/* The answer is no if only devices and the like were left out. */
+static enum dfs_status put_tree(struct put *put, const struct transfer_file *tree)
 {
     const struct dfs_put_options *how = &put->how;
     struct tree_run run = {{{{DFS_SITE_LOCAL, .path = tree->local}, {DFS_SITE_FIRST, .path = tree->path}},
                             .put = {.ack = how->ack,
                                     .durability = how->durability,
-                                    .precondition = how->if_absent         ? DFS_IF_ABSENT
-                                                    : how->if_version != 0 ? DFS_IF_VERSION
-                                                                           : DFS_IF_ANY,
+                                    .precondition = DFS_IF_ANY,
                                     .if_version = how->if_version,
                                     .block_size_bytes = how->block_bytes},
                             .is_file = tree->bytes != 0,
                             .nests = tree->is_nested},
-                           {session, NULL},
+                           {&put->cli->session, nullptr},
                            "PUT",
                            tree->path,
-                           .json = put->json,
+                           .json = put->cli->json,
                            .grows = how->growing,
                            .report = entry_done,
                            .ctx = put};
+    const struct dfs_sync_view *view = &run.view;
     char top[PATH_MAX];
-    const enum dfs_status rc = tree_options_run(&run, &put->tree, top_of(put, tree->local, top));
 
-    if (run.view.status != DFS_OK && run.view.status != DFS_REFUSED && run.view.entries_planned > run.view.entries_done)
-        put->outcomes.count += run.view.entries_planned - run.view.entries_done;
-    return run.view.status == DFS_OK && run.view.counts[DFS_SYNC_OMITTED] > 0 && put->outcomes.failed == 0 && !run.lists
-               ? CLI_ANSWER_NO
-               : rc;
+    if (how->if_absent)
+        run.policy.put.precondition = DFS_IF_ABSENT;
+    else if (how->if_version != 0)
+        run.policy.put.precondition = DFS_IF_VERSION;
+    const enum dfs_status status = tree_options_run(&run, &put->tree, top_of(put, tree->local, top));
+
+    if (view->status != DFS_OK && view->status != DFS_REFUSED && view->entries_planned > view->entries_done)
+        put->outcomes.count += view->entries_planned - view->entries_done;
+    if (view->status == DFS_OK && view->counts[DFS_SYNC_OMITTED] > 0 && put->outcomes.failed == 0 && !run.lists)
+        return CLI_ANSWER_NO;
+    return status;
 }
 
-static enum dfs_status put_all(struct put *put, struct cli_session *session)
+static enum dfs_status put_all(struct put *put)
 {
+    struct cli_session *session = &put->cli->session;
     struct transfer *outcomes = &put->outcomes;
     enum dfs_status worst = DFS_OK;
 
     for (size_t i = 0; i < put->trees.count; i++)
-        worst = cli_worse(worst, session->cancelled ? DFS_ABORTED : put_tree(put, session, &put->trees.files[i]));
-    worst = cli_worse(worst, transfer_run(session, &put->files, start_file, file_done, put, !put->json));
+        worst = cli_worse(worst, session->cancelled ? DFS_ABORTED : put_tree(put, &put->trees.files[i]));
+    worst = cli_worse(worst, transfer_run(session, &put->files, start_file, file_done, put, !put->cli->json));
     beside_check(session, &put->files);
     if (isatty(STDERR_FILENO) == 1) /* for a job that may only write, each lookup would be audited as denied */
         beside_check_parent(session, &put->files);
@@ -374,58 +362,54 @@ static enum dfs_status put_all(struct put *put, struct cli_session *session)
     return worst;
 }
 
-/* Returns -1, or the exit code. With -r, files get their owners as part of an import. */
-static enum dfs_status check_owners(struct put *put, const struct cli *cli, struct cli_session *session)
+/* With -r, files get their owners as part of an import. */
+static enum dfs_status check_owners(struct put *put)
 {
-    const bool may_replace = !put->recursive && !put->how.if_absent && (put->tree.given & 1u << TREE_FORCE) == 0;
-    const char *target = cli->operands[cli->operands_count - 1];
-    const enum dfs_status rc =
-        may_replace ? overwrites_check_put(session, &put->files, target + strspn(target, "/")) : DFS_OK;
+    const char *target = put->cli->operands[put->cli->operands_count - 1];
+
+    if (put->is_recursive || put->how.if_absent || put->tree.is_forced)
+        return DFS_OK;
+    const enum dfs_status status = overwrites_check_put(&put->cli->session, &put->files, target + strspn(target, "/"));
 
     if (put->files.failed > 0)
         transfer_say_missing(&put->files, "put", "stored", &put->devices, 1);
-    return rc != DFS_OK ? rc : DFS_OK;
+    return status;
 }
 
-static enum dfs_status run_command(struct put *put, int argc, char **argv)
+static enum dfs_status run_put(struct cli *cli, struct put *put)
 {
-    struct cli_session session;
-    char what[TRANSFER_WHAT_BYTES];
-    struct cli cli;
-    int at;
-    enum dfs_status rc;
+    char what[TRANSFER_WHAT_BYTES] = "PUT ";
+    enum dfs_status status = tree_options_check(cli, &put->tree, put->is_recursive);
 
-    cli_options_init(&cli, "put", put_list, sizeof put_list / sizeof put_list[0]);
-    while ((at = cli_options_next(&cli, argc, argv)) >= 0) {
-        rc = take_option(put, &cli, at);
-        if (rc != DFS_OK)
-            return rc;
-    }
-    if (at == DFS_OPTIONS_BAD)
-        return DFS_BAD_USAGE;
-    put->json = cli.json;
-    rc = cli_check_arguments(&cli, 2, INT32_MAX, cli.operands_count == 0 ? "argument LOCAL" : "argument PATH");
-    if (rc != DFS_OK || (rc = tree_options_check(&cli, &put->tree, put->recursive)) != DFS_OK)
-        return rc;
-    rc = collect(put, &cli);
-    (void)snprintf(what, sizeof what, "PUT %s", put->files.count > 0 ? put->files.files[0].path : "");
-    if (rc == DFS_OK && (rc = cli_session_open(&session, &cli, true, what)) == DFS_OK) {
-        rc = check_overlap(put, &cli, &session);
-        rc = rc == DFS_OK ? check_owners(put, &cli, &session) : rc;
-        rc = rc == DFS_OK ? put_all(put, &session) : rc;
-        cli_session_close(&session);
-    }
-    return rc;
+    put->cli = cli;
+    put->devices.why = "devices";
+    put->how.size = sizeof put->how;
+    put->how.ack = (enum dfs_ack)put->ack;
+    put->how.durability = (enum dfs_durability)put->durability;
+    if (status == DFS_OK)
+        status = collect(put);
+    if (put->files.count > 0)
+        (void)snprintf(what, sizeof what, "PUT %s", put->files.files[0].path);
+    if (status == DFS_OK)
+        status = cli_connect(cli, what);
+    if (status == DFS_OK)
+        status = check_overlap(put);
+    if (status == DFS_OK)
+        status = check_owners(put);
+    if (status != DFS_OK)
+        return status;
+    return put_all(put);
 }
 
-enum dfs_status cli_put(int argc, char **argv)
+static void close_put(void *given)
 {
-    struct put put = {.devices = {0, "devices"}, .how = {.size = sizeof put.how}};
-    const enum dfs_status rc = run_command(&put, argc, argv);
+    struct put *put = given;
 
-    transfer_close(&put.files);
-    transfer_close(&put.trees);
-    transfer_close(&put.names);
-    patterns_close(&put.tree.patterns);
-    return rc;
+    transfer_close(&put->files);
+    transfer_close(&put->trees);
+    transfer_close(&put->names);
+    patterns_close(&put->tree.patterns);
 }
+
+CLI_COMMAND_WITH(put, run_put, put, options, .required = {"argument LOCAL", "argument PATH"}, .optional = CLI_ANY,
+                 .close = close_put);

@@ -1,6 +1,6 @@
-#include "apps/cli/transfer/excludes.h"
-
-#include "core/base/mem.h"
+/* Reads the values of --exclude, --include and --exclude-from. */
+#include "apps/cli/calls.h"
+#include "apps/cli/transfer/tree_options.h"
 
 #include <errno.h>
 #include <iconv.h>
@@ -10,17 +10,21 @@
 #define FILE_BYTES_MAX ((size_t)1 << 20)
 #define BYTE_ORDER_MARK "\xef\xbb\xbf"
 
-enum dfs_status excludes_add(const struct cli *cli, struct patterns *patterns, const char *text, bool includes)
+enum dfs_status tree_option_pattern(struct cli *cli, const struct cli_option *option, const char *value, void *field)
 {
+    struct tree_options *options = field;
+    const bool includes = strcmp(option->form.name, "include") == 0;
     char rule[PATTERN_BYTES_MAX + sizeof "+ ."]; /* a pattern that is cut is still too long */
 
-    (void)snprintf(rule, sizeof rule, "%s%s", includes ? "+ " : "", text);
-    const char *objection = patterns_add(patterns, rule);
+    options->has_include |= includes;
+    options->has_exclude |= !includes;
+    (void)snprintf(rule, sizeof rule, "%s%s", includes ? "+ " : "", value);
+    const char *objection = patterns_add(&options->patterns, rule);
 
-    if (objection == NULL)
+    if (objection == nullptr)
         return DFS_OK;
-    return cli_bad_usage(cli, "--%s: invalid pattern \"%s\": %s", includes ? "include" : "exclude",
-                         dfs_quote_text(text).text, objection);
+    return cli_bad_usage(cli, "--%s: invalid pattern \"%s\": %s", option->form.name, dfs_quote_text(value).text,
+                         objection);
 }
 
 /* `ret_text` has room for twice the bytes. PowerShell and Notepad write UTF-16. */
@@ -53,36 +57,41 @@ static enum dfs_status add_lines(const struct cli *cli, struct patterns *pattern
         at += bytes + (strncmp(line + bytes, "\r\n", 2) == 0 ? 2 : line[bytes] != '\0');
         line[bytes] = '\0';
         const bool is_pattern = line[0] != '#' && line[0] != ';' && strspn(line, " \t") < bytes;
-        const char *objection = is_pattern ? patterns_add(patterns, line) : NULL;
+        const char *objection = is_pattern ? patterns_add(patterns, line) : nullptr;
 
-        if (objection != NULL)
+        if (objection != nullptr)
             return cli_bad_usage(cli, "%s:%zu: invalid pattern \"%s\": %s", dfs_quote_text(path).text, number,
                                  dfs_quote_text(line).text, objection);
     }
     return DFS_OK;
 }
 
-enum dfs_status excludes_read(const struct cli *cli, struct patterns *patterns, const char *path)
+static enum dfs_status refuse_file(const struct cli *cli, const char *path, const char *objection)
 {
+    return cli_bad_usage(cli, "--exclude-from: %s: %s", dfs_quote_text(path).text, objection);
+}
+
+/* The file has one pattern in each line, in UTF-8 or UTF-16. "-" is standard input. */
+enum dfs_status tree_option_exclude_from(struct cli *cli, const struct cli_option *, const char *path, void *field)
+{
+    struct tree_options *options = field;
     FILE *file = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
 
-    if (file == NULL)
-        return cli_bad_usage(cli, "--exclude-from: %s: %s", dfs_quote_text(path).text, strerror(errno));
-    char *raw = dfs_alloc(FILE_BYTES_MAX + 1);
+    options->has_exclude_from = true;
+    if (file == nullptr)
+        return refuse_file(cli, path, strerror(errno));
+    CLI_OWNED char *raw = dfs_alloc(FILE_BYTES_MAX + 1);
     const size_t bytes = fread(raw, 1, FILE_BYTES_MAX + 1, file);
     const int error = ferror(file) != 0 ? errno : 0;
-    char *text = dfs_alloc_zero(2 * bytes + 1);
-    const char *objection = error != 0                  ? strerror(error)
-                            : bytes > FILE_BYTES_MAX    ? "the file is larger than 1 MiB"
-                            : !decode(raw, bytes, text) ? "this is not a text file; save it as UTF-8"
-                                                        : NULL;
-    const enum dfs_status rc = objection != NULL
-                                   ? cli_bad_usage(cli, "--exclude-from: %s: %s", dfs_quote_text(path).text, objection)
-                                   : add_lines(cli, patterns, path, text);
+    CLI_OWNED char *text = dfs_alloc_zero(2 * bytes + 1);
 
     if (file != stdin)
         (void)fclose(file);
-    dfs_free(text);
-    dfs_free(raw);
-    return rc;
+    if (error != 0)
+        return refuse_file(cli, path, strerror(error));
+    if (bytes > FILE_BYTES_MAX)
+        return refuse_file(cli, path, "the file is larger than 1 MiB");
+    if (!decode(raw, bytes, text))
+        return refuse_file(cli, path, "this is not a text file; save it as UTF-8");
+    return add_lines(cli, &options->patterns, path, text);
 }

@@ -57,9 +57,9 @@ static enum dfs_status check(struct tree_run *run, struct transfer *transfer, en
     struct dfs_sync_risk risks[DFS_RISK_KINDS] = {{0}};
     struct dfs_sync_risk *risk = &risks[kind];
     char what[TRANSFER_WHAT_BYTES];
-    enum dfs_status rc = DFS_OK;
+    enum dfs_status status = DFS_OK;
 
-    for (size_t first = 0; first < transfer->count && rc == DFS_OK; first += TRANSFER_AT_ONCE) {
+    for (size_t first = 0; first < transfer->count && status == DFS_OK; first += TRANSFER_AT_ONCE) {
         const struct transfer_file *files = transfer->files + first;
         const size_t count = dfs_min(TRANSFER_AT_ONCE, transfer->count - first);
 
@@ -75,22 +75,22 @@ static enum dfs_status check(struct tree_run *run, struct transfer *transfer, en
             if (fault->status == DFS_UNREACHABLE || fault->status == DFS_TIMEOUT || fault->status == DFS_ABORTED) {
                 transfer->failed++;
                 (void)snprintf(what, sizeof what, "%s %s", run->verb, files[i].path);
-                rc = cli_fail(what, fault->status, fault->words);
+                status = cli_fail(what, fault->status, fault->words);
             }
             if (looks[i].stored.kind == DFS_KIND_FILE && is_risky(&looks[i]) && risk->count++ < DFS_RISK_EXAMPLES)
                 risk->examples[risk->count - 1] = kind == DFS_RISK_REPLACES_NEWER ? files[i].local : files[i].path;
         }
     }
     dfs_free(looks);
-    if (rc != DFS_OK || risk->count == 0 || risks_are_accepted(run, risks))
-        return rc;
+    if (status != DFS_OK || risk->count == 0 || risks_are_accepted(run, risks))
+        return status;
     return cli_fail(run->verb, DFS_REFUSED, DFS_RISK_REFUSED_WORDS);
 }
 
 enum dfs_status overwrites_check_get(struct cli_session *session, struct transfer *transfer, const char *target)
 {
     struct tree_run run = {
-        .policy.trees[DFS_TARGET] = {DFS_SITE_LOCAL, .path = target}, .remote = {session, NULL}, .verb = "GET"};
+        .policy.trees[DFS_TARGET] = {DFS_SITE_LOCAL, .path = target}, .remote = {session, nullptr}, .verb = "GET"};
 
     return check(&run, transfer, DFS_RISK_REPLACES_NEWER, replaces_newer);
 }
@@ -98,7 +98,7 @@ enum dfs_status overwrites_check_get(struct cli_session *session, struct transfe
 enum dfs_status overwrites_check_put(struct cli_session *session, struct transfer *transfer, const char *target)
 {
     struct tree_run run = {
-        .policy.trees[DFS_TARGET] = {DFS_SITE_FIRST, .path = target}, .remote = {session, NULL}, .verb = "PUT"};
+        .policy.trees[DFS_TARGET] = {DFS_SITE_FIRST, .path = target}, .remote = {session, nullptr}, .verb = "PUT"};
 
     return check(&run, transfer, DFS_RISK_DISOWNS, takes_private_file);
 }

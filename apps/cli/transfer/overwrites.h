@@ -4,7 +4,7 @@
 
 #include "apps/cli/transfer/transfer.h"
 
-/* Each reports its risk as a tree copy does, and returns 0 to continue, or the exit code. `target` is the operand.
+/* Each reports its risk as a tree copy does, and fails unless the transfer may continue. `target` is the operand.
  * A file that cannot be looked up is no risk, but counts as failed if the cluster does not respond. */
 
 /* Local files that are newer than those that would replace them. */

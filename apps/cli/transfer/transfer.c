@@ -52,19 +52,19 @@ static int by_target(const void *a, const void *b, void *is_local)
 enum dfs_status transfer_check_names(const struct cli *cli, const struct transfer *transfer, bool is_local)
 {
     const void **files = dfs_alloc_zero_array(transfer->count, sizeof *files);
-    enum dfs_status rc = DFS_OK;
+    enum dfs_status status = DFS_OK;
 
     for (size_t i = 0; i < transfer->count; i++)
         files[i] = &transfer->files[i];
     qsort_r(files, transfer->count, sizeof *files, by_target, &is_local);
-    for (size_t i = 1; i < transfer->count && rc == DFS_OK; i++)
+    for (size_t i = 1; i < transfer->count && status == DFS_OK; i++)
         if (strcmp(target_of(files[i - 1], is_local), target_of(files[i], is_local)) == 0)
-            rc = cli_bad_usage(cli, "\"%s\" and \"%s\" have the same target \"%s\"; nothing was transferred",
-                               dfs_quote_text(target_of(files[i - 1], !is_local)).text,
-                               dfs_quote_text(target_of(files[i], !is_local)).text,
-                               dfs_quote_text(target_of(files[i], is_local)).text);
+            status = cli_bad_usage(cli, "\"%s\" and \"%s\" have the same target \"%s\"; nothing was transferred",
+                                   dfs_quote_text(target_of(files[i - 1], !is_local)).text,
+                                   dfs_quote_text(target_of(files[i], !is_local)).text,
+                                   dfs_quote_text(target_of(files[i], is_local)).text);
     dfs_free(files);
-    return rc;
+    return status;
 }
 
 /* The run ------------------------------------------------------------------------------------------------------------ */
@@ -151,7 +151,7 @@ static bool is_gone(const struct transfer *transfer, enum dfs_status status)
     return status == DFS_NOT_FOUND || (status == DFS_NOT_A_FOLDER && transfer->is_bottom_up);
 }
 
-/* Handles jobs that have ended. Returns the worst exit code so far. */
+/* Handles jobs that have ended. Returns the worst status so far. */
 static enum dfs_status reap(struct cli_session *session, struct transfer *transfer, struct running *running,
                             transfer_done done, void *ctx, struct cli_progress *progress, enum dfs_status worst)
 {
@@ -174,10 +174,8 @@ static enum dfs_status reap(struct cli_session *session, struct transfer *transf
             if (done != NULL && dfs_output_is_open())
                 done(job, (dfs_real_mono() - job->began) / DFS_MILLISECONDS, ctx);
         } else {
-            const enum dfs_status rc = fail(session, transfer, job);
-
+            worst = cli_worse(worst, fail(session, transfer, job));
             transfer->out_of_reach += *status == DFS_UNREACHABLE || *status == DFS_TIMEOUT;
-            worst = cli_worse(worst, rc);
         }
     }
     return worst;
@@ -221,14 +219,13 @@ enum dfs_status transfer_run(struct cli_session *session, struct transfer *trans
             while (!job->is_used && next < transfer->count && session->interrupts == 0 &&
                    transfer->out_of_reach < TRANSFER_OUT_OF_REACH_MAX &&
                    !(transfer->is_bottom_up && has_job_below(running, transfer->files[next].path))) {
-                enum dfs_status rc;
-
                 *job = (struct transfer_job){.file = &transfer->files[next++], .began = dfs_real_mono()};
-                rc = start(session, job, ctx);
-                job->is_used = rc == DFS_OK;
-                job->file->state = rc == DFS_OK ? TRANSFER_PENDING : TRANSFER_FAILED;
+                const enum dfs_status status = start(session, job, ctx);
+
+                job->is_used = status == DFS_OK;
+                job->file->state = status == DFS_OK ? TRANSFER_PENDING : TRANSFER_FAILED;
                 transfer->failed += !job->is_used;
-                worst = cli_worse(worst, rc);
+                worst = cli_worse(worst, status);
             }
             used += job->is_used;
             if (job->is_used && job->job.is_done) /* it needed no request */

@@ -15,6 +15,10 @@
 /* Room for "PUT " and the longest path. */
 #define TRANSFER_WHAT_BYTES (DFS_PATH_BYTES_MAX + 16)
 
+/* The option --durability. The int `durability` of the struct `owner` becomes an enum dfs_durability. */
+#define TRANSFER_DURABILITY(owner, help) CLI_WORD(owner, durability, "sync|async", "durability", 0, "sync|async", help)
+static_assert(DFS_DURABILITY_SYNC == 1 && DFS_DURABILITY_ASYNC == 2);
+
 struct transfer_file {
     char *local; /* "-": standard input or output */
     char *path;
@@ -49,8 +53,7 @@ struct transfer {
 struct transfer_file *transfer_add(struct transfer *transfer, const char *local, const char *path, uint64_t bytes);
 void transfer_close(struct transfer *transfer);
 
-/* Returns -1 when no two files have the same target (a path of the cluster, or with `is_local` a local one). Otherwise
- * prints both and returns the exit code. */
+/* Refuses two files that have the same target: a path of the cluster, or with `is_local` a local one. */
 enum dfs_status transfer_check_names(const struct cli *cli, const struct transfer *transfer, bool is_local);
 
 struct transfer_job {
@@ -70,12 +73,13 @@ static inline struct transfer_job *transfer_job_of(void *job)
     return dfs_container_of((struct cli_job *)job, struct transfer_job, job);
 }
 
-/* Starts the call of the job, with cli_job_done, and writes `what`. Returns 0, or the exit code after it has printed why it could not. */
+/* Starts the call of the job, with cli_job_done, and writes `what`. If it cannot, it prints why. */
 typedef enum dfs_status (*transfer_start)(struct cli_session *session, struct transfer_job *job, void *ctx);
 /* Prints the outcome of one file that succeeded. */
 typedef void (*transfer_done)(const struct transfer_job *job, uint64_t ms, void *ctx);
 
-/* Transfers all files and returns the worst exit code. `done` NULL: successes are not printed. `is_shown`: with a progress bar. */
+/* Transfers all files and returns the worst status. `done` NULL: successes are not printed. `is_shown`: with a progress
+ * bar. */
 enum dfs_status transfer_run(struct cli_session *session, struct transfer *transfer, transfer_start start,
                              transfer_done done, void *ctx, bool is_shown);
 
