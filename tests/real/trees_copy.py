@@ -95,6 +95,9 @@ def refusals(cluster: Cluster, name: str) -> None:
         cluster.bad(2, "--repair needs -r", "put", "--repair", f"{local}/local", f"{name}/")
         for option in ("--update", "--delete", "--verify"):
             cluster.bad(2, option, "put", "-r", "--repair", option, local, name)
+        cluster.bad(2, "contradict", "put", "-r", "--verify", "--dry-run", local, name)
+        cluster.bad(2, "contradict", "get", "-r", "--dry-run", "--verify", name, local)
+        cluster.bad(2, "contradict", "put", "--if-absent", "--if-version", "1", f"{local}/local", f"{name}/")
         for parent in (f"{local}/", f"{local}/."):
             cluster.bad(2, "final slash", "get", "-r", "--delete", name, parent)
         # A missing source is not an empty one.
