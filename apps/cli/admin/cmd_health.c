@@ -21,104 +21,75 @@
 #include <stdio.h>
 #include <string.h>
 
-static const struct dfs_option plain_list[] = {CLI_OPTIONS};
-
-/* Reads options and arguments of a command that has only the common options. -1: go on. */
-static enum dfs_status take_plain(struct cli *cli, const char *name, int argc, char **argv, int min, int max,
-                                  const char *what)
-{
-    cli_options_init(cli, name, plain_list, sizeof plain_list / sizeof plain_list[0]);
-    if (cli_options_next(cli, argc, argv) == DFS_OPTIONS_BAD)
-        return DFS_BAD_USAGE;
-    return cli_check_arguments(cli, min, max, what);
-}
-
 /* dfs explain ------------------------------------------------------------------------------------------------------ */
 
-struct explain {
-    json_t *blocks;
-    bool more;
-};
+CLI_RECORDS(blocks, explain_block);
 
-static void take_explain(void *ctx, const struct dfs_client_result *result)
+static json_t *explain_json(const char *path, const struct blocks *blocks)
 {
-    struct explain *explain = ctx;
-    const struct dfs_m_explain_page *page = result->message;
+    json_t *array = json_array();
 
-    if (result->status != DFS_OK || result->number != DFS_MSG_EXPLAIN_PAGE)
-        return;
-    for (uint32_t i = 0; i < page->blocks_count; i++) {
-        const struct dfs_w_explain_block *block = &page->blocks[i];
+    for (size_t i = 0; i < blocks->count; i++) {
+        const struct dfs_w_explain_block *block = blocks->at[i];
 
         (void)json_array_append_new(
-            explain->blocks,
-            json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "index", cli_json_number(block->index), "copies",
-                      cli_json_number(block->copies), "wanted", cli_json_number(block->wanted), "why",
-                      cli_json_text(&block->why), "queue", cli_json_text(&block->queue), "position",
-                      cli_json_number(block->position), "eta_ms", cli_json_number(block->eta_ms)));
+            array, json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "index", cli_json_number(block->index), "copies",
+                             cli_json_number(block->copies), "wanted", cli_json_number(block->wanted), "why",
+                             cli_json_text(&block->why), "queue", cli_json_text(&block->queue), "position",
+                             cli_json_number(block->position), "eta_ms", cli_json_number(block->eta_ms)));
     }
-    explain->more = page->more != 0 && page->blocks_count > 0;
+    return json_pack("{s:s, s:o}", "path", path, "blocks", array);
 }
 
-static void print_explain(const char *path, json_t *blocks)
+static void print_explain(const char *path, const struct blocks *blocks)
 {
     char file[CLI_SHOWN_BYTES];
-    json_t *block;
-    size_t i;
 
     (void)printf("%s\n", cli_shown(path, file));
-    json_array_foreach(blocks, i, block)
-    {
-        const char *why = json_string_value(json_object_get(block, "why"));
-        const char *queue = json_string_value(json_object_get(block, "queue"));
-        const bool shown = queue != NULL && why != NULL && queue[0] != '\0' && strcmp(queue, why) != 0;
+    for (size_t i = 0; i < blocks->count; i++) {
+        const struct dfs_w_explain_block *block = blocks->at[i];
 
-        (void)printf("  block %lld  %lld of %lld replicas  %s%s%s\n",
-                     (long long)json_integer_value(json_object_get(block, "index")),
-                     (long long)json_integer_value(json_object_get(block, "copies")),
-                     (long long)json_integer_value(json_object_get(block, "wanted")), why != NULL ? why : "",
-                     shown ? "; " : "", shown ? queue : "");
+        (void)printf("  block %u  %u of %u replicas  %s", block->index, block->copies, block->wanted, block->why.at);
+        if (block->queue.count > 0 && !dfs_text_equal(block->queue, block->why))
+            (void)printf("; %s", block->queue.at);
+        (void)printf("\n");
     }
 }
 
-enum dfs_status cli_explain(int argc, char **argv)
+static enum dfs_status explain(struct cli *cli)
 {
-    const char *path = NULL;
-    struct explain explain = {.blocks = NULL};
-    struct cli_session session;
-    struct cli cli;
+    CLI_OWNED struct dfs_m_explain_page *page = nullptr;
+    CLI_SCOPED(blocks) blocks = {};
+    const char *path = nullptr;
     char what[DFS_PATH_BYTES_MAX + 16];
-    enum dfs_status rc = take_plain(&cli, "explain", argc, argv, 1, 1, "argument PATH");
+    enum dfs_status status = cli_take_path(cli, cli->operands[0], &path);
 
-    if (rc != DFS_OK)
-        return rc;
-    rc = cli_take_path(&cli, cli.operands[0], &path);
-    if (rc != DFS_OK)
-        return rc;
+    if (status != DFS_OK)
+        return status;
     (void)snprintf(what, sizeof what, "EXPLAIN %s", path);
-    rc = cli_session_open(&session, &cli, true, what);
-    if (rc != DFS_OK)
-        return rc;
-    explain.blocks = json_array();
+    status = cli_connect(cli, what);
+    if (status != DFS_OK)
+        return status;
     do {
-        const struct dfs_m_explain ask = {.path = dfs_text_of(path),
-                                          .first_block = (uint32_t)json_array_size(explain.blocks)};
+        const struct dfs_m_explain ask = {.path = dfs_text_of(path), .first_block = (uint32_t)blocks.count};
 
-        explain.more = false;
-        rc = cli_session_do(&session, what, DFS_CLIENT_EXPLAIN, &ask, take_explain, &explain);
-    } while (rc == DFS_OK && explain.more && session.interrupts == 0);
-    if (rc == DFS_OK && cli.json)
-        cli_print_json(json_pack("{s:s, s:O}", "path", path, "blocks", explain.blocks));
-    else if (rc == DFS_OK)
-        print_explain(path, explain.blocks);
-    json_decref(explain.blocks);
-    cli_session_close(&session);
-    return rc;
+        status = cli_call_explain(&cli->session, what, &ask, &page);
+        if (status != DFS_OK)
+            return status;
+        blocks_add(&blocks, page->blocks, page->blocks_count);
+    } while (page->more != 0 && page->blocks_count > 0 && cli->session.interrupts == 0);
+    if (cli->json)
+        cli_print_json(explain_json(path, &blocks));
+    else
+        print_explain(path, &blocks);
+    return DFS_OK;
 }
+
+CLI_COMMAND(explain, explain, .required = {"argument PATH"});
 
 /* dfs status ------------------------------------------------------------------------------------------------------- */
 
-struct status {
+struct report {
     json_t *health;
     struct cli_standby_reach reach;
     uint32_t acknowledged;
@@ -126,13 +97,13 @@ struct status {
 
 static void take_health(void *ctx, const struct dfs_client_result *result)
 {
-    struct status *status = ctx;
+    struct report *report = ctx;
 
     if (result->status != DFS_OK || result->number != DFS_MSG_HEALTH_DONE)
         return;
-    status->health = dfs_health_json(result->message);
-    status->acknowledged = ((const struct dfs_m_health_done *)result->message)->acknowledged;
-    cli_standby_reach_init(&status->reach, result->message);
+    report->health = dfs_health_json(result->message);
+    report->acknowledged = ((const struct dfs_m_health_done *)result->message)->acknowledged;
+    cli_standby_reach_init(&report->reach, result->message);
 }
 
 static unsigned long long number_of(json_t *object, const char *key)
@@ -460,122 +431,122 @@ static enum dfs_status print_page_token(const struct cli_session *session, bool 
     return DFS_OK;
 }
 
-enum { STATUS_OPTION_TIMEOUT, STATUS_OPTION_PAGE_TOKEN, STATUS_OPTION_CONFIG_DIR };
-static const struct dfs_option status_list[] = {
-    [STATUS_OPTION_TIMEOUT] = {"timeout", 0, "TIME",
-                               "time to wait for the servers to respond; default: " STATUS_TIMEOUT},
-    [STATUS_OPTION_PAGE_TOKEN] = {"page-token", 0, NULL,
-                                  "print a token with which the status page shows paths and account names"},
-    [STATUS_OPTION_CONFIG_DIR] = {"config-dir", 0, "DIR",
-                                  "use this control host's certificate; default without a login: " SERVICE_CONFIG_DIR},
-    CLI_OPTIONS,
+struct status {
+    const char *timeout;
+    bool wants_token;
+    const char *config_dir; /* of the host whose certificate the session uses, or nullptr */
 };
 
-/* Sets cli->deadline. Returns an exit code, or -1 to continue. */
-static enum dfs_status take_status_options(struct cli *cli, int argc, char **argv, bool *ret_wants_token,
-                                           const char **ret_config_dir)
+static const struct cli_option status_options[] = {
+    CLI_TEXT(status, timeout, "timeout", 0, "TIME",
+             "time to wait for the servers to respond; default: " STATUS_TIMEOUT),
+    CLI_FLAG(status, wants_token, "page-token", 0,
+             "print a token with which the status page shows paths and account names"),
+    CLI_TEXT(status, config_dir, "config-dir", 0, "DIR",
+             "use this control host's certificate; default without a login: " SERVICE_CONFIG_DIR),
+};
+
+static enum dfs_status set_deadline(struct cli *cli, const char *timeout)
 {
-    const char *timeout = STATUS_TIMEOUT;
     int64_t timeout_ns = 0;
     struct dfs_why why;
-    int at;
 
-    cli_options_init(cli, "status", status_list, sizeof status_list / sizeof status_list[0]);
-    while ((at = cli_options_next(cli, argc, argv)) >= 0) {
-        if (at == STATUS_OPTION_TIMEOUT)
-            timeout = cli->options.value;
-        else if (at == STATUS_OPTION_CONFIG_DIR)
-            *ret_config_dir = cli->options.value;
-        else
-            *ret_wants_token = true;
-    }
-    if (at == DFS_OPTIONS_BAD)
-        return DFS_BAD_USAGE;
-    if (*ret_wants_token && *ret_config_dir != NULL)
-        return cli_bad_usage(cli, "--page-token needs a login; omit --config-dir");
+    if (timeout == nullptr)
+        timeout = STATUS_TIMEOUT;
     if (dfs_duration_parse(timeout, &timeout_ns, &why) != DFS_OK)
         return cli_bad_usage(cli, "--timeout: %s", why.text);
     if (timeout_ns < (int64_t)DFS_SECONDS)
         return cli_bad_usage(cli, "--timeout: %s must be at least 1s", dfs_quote_text(timeout).text);
     cli->deadline = dfs_time_add(dfs_real_mono(), (dfs_duration_ns)timeout_ns);
-    return cli_check_arguments(cli, 0, 0, "nothing");
+    return DFS_OK;
 }
 
-/* `config_dir`: of the host whose certificate the session uses, or NULL. */
-static enum dfs_status read_health(struct cli_session *session, const char *config_dir, bool as_json,
-                                   struct status *status)
+static enum dfs_status connect_in_time(struct cli *cli, struct status *given)
 {
-    struct cli_job job;
+    enum dfs_status status;
 
-    cli_session_start(session, &job, DFS_CLIENT_HEALTH, NULL, take_health, status);
-    cli_session_wait(session, &job);
-    const struct dfs_fault *fault = &job.result.fault;
-    const bool is_outage =
-        fault->status == DFS_UNAVAILABLE || fault->status == DFS_UNREACHABLE || fault->status == DFS_TIMEOUT;
-    json_t *findings = cli_agent_findings(config_dir != NULL ? config_dir : SERVICE_CONFIG_DIR);
-    enum dfs_status rc = fault->status;
-
-    if (is_outage && json_array_size(findings) > 0)
-        cli_print_status_failure(fault, findings, config_dir != NULL, as_json);
-    else
-        rc = cli_session_end(session, &job, "STATUS");
-    if (rc == DFS_OK && config_dir != NULL && json_array_size(findings) > 0)
-        (void)json_object_set(status->health, "agent_findings", findings);
-    json_decref(findings);
-    return rc;
-}
-
-/* The leader cannot know which servers this host reaches. */
-static void test_connections(struct cli_session *session, dfs_time_ns deadline, const struct status *status)
-{
-    cli_data_reach_report(session, deadline, (status->acknowledged & DFS_ACKNOWLEDGED_DATA_UNREACHABLE) != 0,
-                          status->health);
-    if (dfs_time_add(dfs_real_mono(), DFS_DIAL_NS) <= deadline)
-        cli_standby_reach_report(&status->reach, status->health);
-}
-
-enum dfs_status cli_status(int argc, char **argv)
-{
-    struct cli_session session;
-    struct cli cli;
-    struct status status = {.health = NULL};
-    bool wants_token = false;
-    const char *config_dir = NULL;
-    enum dfs_status rc = take_status_options(&cli, argc, argv, &wants_token, &config_dir);
-
-    if (rc != DFS_OK)
-        return rc;
-    dfs_deadline_set(cli.deadline,
+    dfs_deadline_set(cli->deadline,
                      "dfs: STATUS: TIMEOUT: timed out reading the profile or resolving its host names; "
                      "check this host's name server, or use IP addresses in the profile\n",
                      dfs_status_exit_code(DFS_TIMEOUT));
-    if (config_dir == NULL && !wants_token && cli_host_session_is_default(&cli, SERVICE_CONFIG_DIR))
-        config_dir = SERVICE_CONFIG_DIR;
-    rc = config_dir != NULL ? cli_host_session_begin(config_dir, cli.deadline, "STATUS", &session)
-                            : cli_session_open(&session, &cli, true, "STATUS");
+    if (given->config_dir == nullptr && !given->wants_token && cli_host_session_is_default(cli, SERVICE_CONFIG_DIR))
+        given->config_dir = SERVICE_CONFIG_DIR;
+    if (given->config_dir != nullptr)
+        status = cli_host_session_begin(given->config_dir, cli->deadline, "STATUS", &cli->session);
+    else
+        status = cli_connect(cli, "STATUS");
     dfs_deadline_clear();
-    if (rc != DFS_OK)
-        return rc;
-    rc = read_health(&session, config_dir, cli.json, &status);
-    json_t *health = status.health;
-
-    if (rc == DFS_OK && !wants_token)
-        rc = cli_services_read(&session, health);
-    if (rc == DFS_OK && !wants_token)
-        test_connections(&session, cli.deadline, &status);
-    if (rc == DFS_OK && wants_token)
-        rc = print_page_token(&session, cli.json);
-    else if (rc == DFS_OK && cli.json)
-        cli_print_json(json_incref(health));
-    else if (rc == DFS_OK)
-        print_health(health);
-    if (rc == DFS_OK && !wants_token && json_array_size(json_object_get(health, "checks")) > 0)
-        rc = CLI_ANSWER_NO; /* the command worked, but the answer is no */
-    json_decref(health);
-    if (dfs_output_flush()) /* otherwise main reports the lost output */
-        dfs_deadline_set(dfs_time_add(dfs_time_max(cli.deadline, dfs_real_mono()), STATUS_CLOSE_NS), "",
-                         cli_exit_code(rc));
-    cli_session_close(&session);
-    dfs_deadline_clear();
-    return rc;
+    return status;
 }
+
+/* It does not use cli_call_health, because the agent's findings may change how a failure is printed. */
+static enum dfs_status read_health(struct cli *cli, const char *config_dir, struct report *report)
+{
+    const bool is_own = config_dir != nullptr;
+    struct cli_job job;
+
+    cli_session_start(&cli->session, &job, DFS_CLIENT_HEALTH, nullptr, take_health, report);
+    cli_session_wait(&cli->session, &job);
+    const struct dfs_fault *fault = &job.result.fault;
+    const bool is_outage =
+        fault->status == DFS_UNAVAILABLE || fault->status == DFS_UNREACHABLE || fault->status == DFS_TIMEOUT;
+    json_auto_t *findings = cli_agent_findings(is_own ? config_dir : SERVICE_CONFIG_DIR);
+
+    if (is_outage && json_array_size(findings) > 0) {
+        cli_print_status_failure(fault, findings, is_own, cli->json);
+        return fault->status;
+    }
+    if (fault->status == DFS_OK && is_own && json_array_size(findings) > 0)
+        (void)json_object_set(report->health, "agent_findings", findings);
+    return cli_session_end(&cli->session, &job, "STATUS");
+}
+
+/* The leader cannot know which servers this host reaches. */
+static void test_connections(struct cli *cli, const struct report *report)
+{
+    cli_data_reach_report(&cli->session, cli->deadline, (report->acknowledged & DFS_ACKNOWLEDGED_DATA_UNREACHABLE) != 0,
+                          report->health);
+    if (dfs_time_add(dfs_real_mono(), DFS_DIAL_NS) <= cli->deadline)
+        cli_standby_reach_report(&report->reach, report->health);
+}
+
+static enum dfs_status report_health(struct cli *cli, const struct status *given)
+{
+    struct report report = {};
+    enum dfs_status status = read_health(cli, given->config_dir, &report);
+    json_auto_t *health = report.health;
+
+    if (status == DFS_OK && given->wants_token)
+        return print_page_token(&cli->session, cli->json);
+    if (status == DFS_OK)
+        status = cli_services_read(&cli->session, health);
+    if (status != DFS_OK)
+        return status;
+    test_connections(cli, &report);
+    if (cli->json)
+        cli_print_json(json_incref(health));
+    else
+        print_health(health);
+    return cli_answer(json_array_size(json_object_get(health, "checks")) == 0);
+}
+
+static enum dfs_status show_status(struct cli *cli, struct status *given)
+{
+    if (given->wants_token && given->config_dir != nullptr)
+        return cli_bad_usage(cli, "--page-token needs a login; omit --config-dir");
+    enum dfs_status status = set_deadline(cli, given->timeout);
+
+    if (status == DFS_OK)
+        status = connect_in_time(cli, given);
+    if (status != DFS_OK)
+        return status;
+    status = report_health(cli, given);
+    if (dfs_output_flush()) /* otherwise main reports the lost output */
+        dfs_deadline_set(dfs_time_add(dfs_time_max(cli->deadline, dfs_real_mono()), STATUS_CLOSE_NS), "",
+                         cli_exit_code(status));
+    cli_session_close(&cli->session); /* the driver would close it without a deadline */
+    dfs_deadline_clear();
+    return status;
+}
+
+CLI_COMMAND_WITH(status, show_status, status, status_options);

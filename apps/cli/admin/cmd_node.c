@@ -4,120 +4,102 @@
 #include "apps/cli/admin/servers.h"
 #include "apps/cli/admin/services.h"
 #include "apps/cli/admin/drain.h"
-#include "apps/common/status/json.h"
-#include "core/base/mem.h"
-#include "core/conf/words.h"
+#include "core/base/minmax.h"
+#include "core/wire/release.h"
 #include "core/wire/service.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-static const struct dfs_option plain_list[] = {CLI_OPTIONS};
-
-/* Reads options and arguments of a command that has only the common options. -1: go on. */
-static enum dfs_status take_plain(struct cli *cli, const char *name, int argc, char **argv, int min, int max,
-                                  const char *what)
-{
-    cli_options_init(cli, name, plain_list, sizeof plain_list / sizeof plain_list[0]);
-    if (cli_options_next(cli, argc, argv) == DFS_OPTIONS_BAD)
-        return DFS_BAD_USAGE;
-    return cli_check_arguments(cli, min, max, what);
-}
+#define WHAT_BYTES 96
 
 /* dfs node list ---------------------------------------------------------------------------------------------------- */
 
 /* The remarks follow the address, and the version follows them, because scripts count fields from the left. */
-static void print_address_and_version(json_t *server)
+static void print_address_and_version(const struct cli_server *server)
 {
-    const char *gone = cli_text_of(server, "gone");
-    const char *version = cli_text_of(server, "version");
+    const struct dfs_w_server *record = server->record;
+    struct dfs_conf_text address = {};
+    char version[DFS_RELEASE_TEXT_BYTES];
     char why[DFS_WORDS_BYTES_MAX];
-    char address[2 * DFS_WORDS_BYTES_MAX];
 
-    dfs_quote_into(why, sizeof why, gone, strlen(gone));
-    (void)snprintf(address, sizeof address, "%s%s%s%s%s%s", cli_text_of(server, "address"),
-                   json_is_true(json_object_get(server, "fast")) ? " fast-disk" : "",
-                   json_is_true(json_object_get(server, "fenced")) ? " fenced" : "",
-                   json_is_true(json_object_get(server, "slow")) ? " slow" : "", gone[0] != '\0' ? "  " : "", why);
-    (void)printf("%-21s  %s\n", address, version[0] != '\0' ? version : "unknown");
+    dfs_quote_into(why, sizeof why, record->gone.at, record->gone.count);
+    dfs_conf_text_add(&address, "%s", server->address);
+    if ((server->flags & DFS_SERVER_FAST) != 0)
+        dfs_conf_text_add(&address, " fast-disk");
+    if (record->fenced != 0)
+        dfs_conf_text_add(&address, " fenced");
+    if (record->slow != 0)
+        dfs_conf_text_add(&address, " slow");
+    if (why[0] != '\0')
+        dfs_conf_text_add(&address, "  %s", why);
+    (void)printf("%-21s  %s\n", address.bytes, dfs_release_text(server->release, version));
+    dfs_conf_text_close(&address);
 }
 
-static void print_server(json_t *labels, json_t *server)
+static void print_server(const struct cli_servers *servers, const struct cli_server *server)
 {
-    const uint64_t capacity = cli_number_of(server, "capacity_bytes");
-    const uint64_t own = cli_number_of(server, "own_bytes") + cli_number_of(server, "overhead_bytes");
-    const uint64_t left = cli_number_of(server, "free_bytes");
-    char sizes[4][CLI_SIZE_BYTES];
+    const struct dfs_w_server *record = server->record;
+    const uint64_t capacity = record->capacity_bytes;
+    const uint64_t own = record->own_bytes + server->overhead_bytes;
+    char sizes[3][CLI_SIZE_BYTES];
     char heartbeat[CLI_SIZE_BYTES];
-    /* A server that accepts no writes does not report its free space. Two words, like a size, for scripts. */
-    const char *others =
-        left == DFS_ROOM_NONE ? "not known" : cli_size(capacity > own + left ? capacity - own - left : 0, sizes[1]);
+    char others[CLI_SIZE_BYTES] = "not known"; /* two words, like a size, for scripts */
 
-    (void)snprintf(heartbeat, sizeof heartbeat, "%llu ms",
-                   (unsigned long long)cli_number_of(server, "last_heartbeat_ms"));
+    /* A server that accepts no writes does not report its free space. */
+    if (record->free_bytes != DFS_ROOM_NONE)
+        (void)cli_size(capacity - dfs_min(capacity, own + record->free_bytes), others);
+    (void)snprintf(heartbeat, sizeof heartbeat, "%llu ms", (unsigned long long)record->last_heartbeat_ms);
     (void)printf("%-22s  %-11s  %-10s  %10s  %10s  %10s  %10s  %8llu  %10s  ",
-                 cli_server_label(labels, cli_text_of(server, "node")), cli_text_of(server, "state"),
-                 dfs_quote_text(cli_text_of(server, "zone")).text, cli_size(own, sizes[0]), others,
-                 cli_size(left, sizes[2]), cli_size(capacity, sizes[3]),
-                 (unsigned long long)cli_number_of(server, "blocks"), heartbeat);
+                 cli_label_of(servers, &record->node).text, dfs_node_state_name((enum dfs_node_state)record->state),
+                 dfs_quote_text(record->zone.at).text, cli_size(own, sizes[0]), others,
+                 cli_size(record->free_bytes, sizes[1]), cli_size(capacity, sizes[2]),
+                 (unsigned long long)record->blocks, heartbeat);
     print_address_and_version(server);
 }
 
 static int by_name(const void *a, const void *b)
 {
-    json_t *left = *(json_t *const *)a;
-    json_t *right = *(json_t *const *)b;
-    const int order = strverscmp(cli_text_of(left, "name"), cli_text_of(right, "name"));
+    const struct cli_server *left = a;
+    const struct cli_server *right = b;
+    const int order = strverscmp(left->record->name.at, right->record->name.at);
 
-    return order != 0 ? order : strcmp(cli_text_of(left, "node"), cli_text_of(right, "node"));
+    return order != 0 ? order : strcmp(left->id, right->id);
 }
 
-static void print_servers(json_t *servers)
+static enum dfs_status list(struct cli *cli)
 {
-    const size_t count = json_array_size(servers);
-    json_t **sorted = dfs_alloc_zero_array(count + 1, sizeof(json_t *));
-    json_t *labels = cli_server_labels(servers);
+    CLI_SCOPED(cli_servers) servers = {};
+    enum dfs_status status = cli_connect(cli, "NODES");
 
-    for (size_t i = 0; i < count; i++)
-        sorted[i] = json_array_get(servers, i);
-    qsort(sorted, count, sizeof(json_t *), by_name);
+    if (status == DFS_OK)
+        status = cli_servers_fetch(&cli->session, "NODES", &servers);
+    if (status != DFS_OK)
+        return status;
+    if (cli->json) {
+        cli_print_json(cli_servers_json(&servers));
+        return DFS_OK;
+    }
+    if (servers.count > 0)
+        qsort(servers.at, servers.count, sizeof *servers.at, by_name);
     (void)printf("%-22s  %-11s  %-10s  %10s  %10s  %10s  %10s  %8s  %10s  %-21s  %s\n", "NAME", "STATE", "ZONE",
                  "DFS USES", "OTHERS USE", "FREE", "CAPACITY", "BLOCKS", "HEARTBEAT", "ADDRESS", "VERSION");
-    for (size_t i = 0; i < count; i++)
-        print_server(labels, sorted[i]);
-    dfs_free(sorted);
-    json_decref(labels);
+    for (size_t i = 0; i < servers.count; i++)
+        print_server(&servers, &servers.at[i]);
+    return DFS_OK;
 }
 
-enum dfs_status cli_node_list(int argc, char **argv)
-{
-    struct cli_session session;
-    struct cli cli;
-    json_t *servers = NULL;
-    enum dfs_status rc = take_plain(&cli, "node list", argc, argv, 0, 0, "nothing");
-
-    if (rc != DFS_OK)
-        return rc;
-    rc = cli_session_open(&session, &cli, true, "NODES");
-    if (rc != DFS_OK)
-        return rc;
-    rc = cli_servers_read(&session, "NODES", &servers);
-    if (rc == DFS_OK && cli.json)
-        cli_print_json(json_incref(servers));
-    else if (rc == DFS_OK)
-        print_servers(servers);
-    json_decref(servers);
-    cli_session_close(&session);
-    return rc;
-}
+CLI_COMMAND(node_list, list);
 
 /* dfs node drain, undrain ------------------------------------------------------------------------------------------ */
 
-enum { DRAIN_WAIT };
-static const struct dfs_option drain_list[] = {
-    [DRAIN_WAIT] = {"wait", 'w', NULL, "wait until all blocks are copied and compared; exit with 1 if impossible"},
-    CLI_OPTIONS,
+struct drain {
+    bool waits;
+};
+
+static const struct cli_option drain_options[] = {
+    CLI_FLAG(drain, waits, "wait", 'w', "wait until all blocks are copied and compared; exit with 1 if impossible"),
 };
 
 static void print_drain(const struct dfs_id *node, const struct cli_without *left, const char *label, bool as_json)
@@ -151,155 +133,142 @@ static void print_drain(const struct dfs_id *node, const struct cli_without *lef
         (void)printf("%s: %s\n", label, cli_drain_left(left, words));
 }
 
-static enum dfs_status drain(const char *name, bool on, int argc, char **argv)
+/* The data server that a drain begins or ends on. */
+struct target {
+    char what[WHAT_BYTES];
+    struct cli_stopping stopping;
+};
+
+static enum dfs_status set_draining(struct cli *cli, bool on, struct cli_servers *servers, struct target *ret_target)
 {
-    struct dfs_m_drain order = {.on = on};
-    struct cli_without left = {.paths = NULL};
-    struct cli_stopping typed = {.count = 0};
-    struct cli_session session;
-    struct cli cli;
-    json_t *servers = NULL;
-    bool waits = false;
-    char what[96];
-    int at;
-    enum dfs_status rc;
+    *ret_target = (struct target){};
+    (void)snprintf(ret_target->what, WHAT_BYTES, "DRAIN %.80s", cli->operands[0]);
+    enum dfs_status status = cli_connect(cli, ret_target->what);
 
-    cli_options_init(&cli, name, on ? drain_list : plain_list,
-                     on ? sizeof drain_list / sizeof drain_list[0] : sizeof plain_list / sizeof plain_list[0]);
-    while ((at = cli_options_next(&cli, argc, argv)) >= 0)
-        waits = true;
-    if (at == DFS_OPTIONS_BAD)
-        return DFS_BAD_USAGE;
-    rc = cli_check_arguments(&cli, 1, 1, "argument NAME");
-    if (rc != DFS_OK)
-        return rc;
-    (void)snprintf(what, sizeof what, "DRAIN %.80s", cli.operands[0]);
-    rc = cli_session_open(&session, &cli, true, what);
-    if (rc != DFS_OK)
-        return rc;
-    rc = cli_stopping_read(&session, &cli, what, &typed, &servers);
-    order.node = typed.nodes[0].node;
-    if (rc == DFS_OK)
-        rc = cli_session_do(&session, what, DFS_CLIENT_DRAIN, &order, NULL, NULL);
-    if (rc == DFS_OK && on) {
-        json_t *labels = cli_server_labels(servers);
-        char id[DFS_ID_TEXT_BYTES];
+    if (status == DFS_OK)
+        status = cli_stopping_read(cli, ret_target->what, &ret_target->stopping, servers);
+    if (status != DFS_OK)
+        return status;
+    const struct dfs_m_drain order = {.node = ret_target->stopping.nodes[0].node, .on = on};
 
-        session.quiet = !waits; /* the drain has begun, even if its progress cannot be read */
-        rc = cli_without_ask(&session, what, &typed, &left);
-        if (rc == DFS_OK && waits)
-            rc = cli_drain_wait(&session, what, &typed, &left);
-        dfs_id_print(&order.node, id);
-        if (rc == DFS_OK || rc == CLI_ANSWER_NO)
-            print_drain(&order.node, &left, cli_server_label(labels, id), cli.json);
-        else if (!waits)
-            rc = DFS_OK;
-        json_decref(labels);
-    } else if (rc == DFS_OK && cli.json) {
-        cli_print_json(json_pack("{s:o, s:b}", "node", cli_json_id(&order.node), "draining", 0));
-    }
-    json_decref(servers);
-    cli_session_close(&session);
-    return rc;
+    return cli_call_drain(&cli->session, ret_target->what, &order, nullptr);
 }
+
+static enum dfs_status drain(struct cli *cli, const struct drain *given)
+{
+    CLI_SCOPED(cli_servers) servers = {};
+    struct cli_without left = {};
+    struct target target;
+    const struct dfs_id *node = &target.stopping.nodes[0].node;
+    enum dfs_status status = set_draining(cli, true, &servers, &target);
+
+    if (status != DFS_OK)
+        return status;
+    cli->session.quiet = !given->waits; /* the drain has begun, even if its progress cannot be read */
+    status = cli_without_ask(&cli->session, target.what, &target.stopping, &left);
+    if (status == DFS_OK && given->waits)
+        status = cli_drain_wait(&cli->session, target.what, &target.stopping, &left);
+    if (status == DFS_OK || status == CLI_ANSWER_NO)
+        print_drain(node, &left, cli_label_of(&servers, node).text, cli->json);
+    return given->waits ? status : DFS_OK;
+}
+
+static enum dfs_status undrain(struct cli *cli)
+{
+    CLI_SCOPED(cli_servers) servers = {};
+    struct target target;
+    const enum dfs_status status = set_draining(cli, false, &servers, &target);
+
+    if (status == DFS_OK && cli->json)
+        cli_print_json(json_pack("{s:o, s:b}", "node", cli_json_id(&target.stopping.nodes[0].node), "draining", 0));
+    return status;
+}
+
+CLI_COMMAND_WITH(node_drain, drain, drain, drain_options, .required = {"argument NAME"});
+CLI_COMMAND(node_undrain, undrain, .required = {"argument NAME"});
 
 /* dfs node forget -------------------------------------------------------------------------------------------------- */
 
-static void take_control(void *ctx, const struct dfs_client_result *result)
-{
-    json_t **control = ctx;
-
-    if (result->status == DFS_OK && result->number == DFS_MSG_HEALTH_DONE)
-        *control = dfs_control_json(result->message);
-}
-
-static bool has_name(json_t *list, const char *name)
-{
-    for (size_t i = 0; i < json_array_size(list); i++)
-        if (strcmp(cli_text_of(json_array_get(list, i), "name"), name) == 0)
-            return true;
-    return false;
-}
-
-enum { FORGET_YES, FORGET_REVOKE };
-static const struct dfs_option forget_list[] = {
-    [FORGET_YES] = {"yes", 'y', NULL, "proceed even if the server may hold the last replica of a block"},
-    [FORGET_REVOKE] = {"revoke", 0, NULL,
-                       "also revoke its certificate, immediately and permanently (for a compromised server)"},
-    CLI_OPTIONS,
+struct forget {
+    bool yes;
+    bool revokes;
 };
+
+static const struct cli_option forget_options[] = {
+    CLI_FLAG(forget, yes, "yes", 'y', "proceed even if the server may hold the last replica of a block"),
+    CLI_FLAG(forget, revokes, "revoke", 0,
+             "also revoke its certificate, immediately and permanently (for a compromised server)"),
+};
+
+/* Refuses if `typed` is a control host. */
+static enum dfs_status add_metadata_servers(struct cli_session *session, const char *what, const char *typed,
+                                            struct cli_servers *servers)
+{
+    CLI_OWNED struct dfs_m_health_done *health = nullptr;
+    const enum dfs_status status = cli_call_health(session, what, nullptr, &health);
+
+    if (status != DFS_OK)
+        return status;
+    for (uint32_t i = 0; i < health->control_hosts_count; i++)
+        if (strcmp(health->control_hosts[i].name.at, typed) == 0)
+            return cli_fail(what, DFS_REFUSED, "this is a control host; remove it with dfs control remove");
+    for (uint32_t i = 0; i < health->metadata_count; i++) {
+        struct dfs_w_server record = {.node = health->metadata[i].node};
+
+        if (i < health->metadata_names_count)
+            record.name = health->metadata_names[i].words;
+        (void)cli_servers_add(servers, &record);
+    }
+    return DFS_OK;
+}
 
 /* Both kinds of server are named after their host by default. The data server then has precedence. */
 static enum dfs_status find_to_forget(struct cli_session *session, const char *what, const char *typed,
                                       struct dfs_id *ret_node)
 {
-    json_t *servers = NULL;
-    json_t *control = NULL;
-    json_t *server = NULL;
+    CLI_SCOPED(cli_servers) servers = {};
+    const struct cli_server *server = nullptr;
+    bool is_data_server = false;
 
     if (dfs_id_parse(typed, ret_node))
         return DFS_OK;
-    enum dfs_status rc = cli_servers_read(session, what, &servers);
+    enum dfs_status status = cli_servers_fetch(session, what, &servers);
 
-    if (rc == DFS_OK && typed[0] != '\0' && !has_name(servers, typed))
-        rc = cli_session_do(session, what, DFS_CLIENT_HEALTH, NULL, take_control, &control);
-    if (has_name(json_object_get(control, "control_hosts"), typed))
-        rc = cli_fail(what, DFS_REFUSED, "this is a control host; remove it with dfs control remove");
-    (void)json_array_extend(servers, json_object_get(control, "metadata"));
-    if (rc == DFS_OK)
-        rc = cli_server_find(session, servers, what, typed, &server);
-    if (rc == DFS_OK && !dfs_id_parse(cli_text_of(server, "node"), ret_node))
-        rc =
-            cli_fail(what, DFS_BAD_REQUEST,
-                     "the metadata server did not report this server's ID; check that the dfs versions are compatible");
-    json_decref(control);
-    json_decref(servers);
-    return rc;
+    for (size_t i = 0; i < servers.count; i++)
+        is_data_server |= strcmp(servers.at[i].record->name.at, typed) == 0;
+    if (status == DFS_OK && typed[0] != '\0' && !is_data_server)
+        status = add_metadata_servers(session, what, typed, &servers);
+    if (status == DFS_OK)
+        status = cli_servers_pick(session, &servers, what, typed, &server);
+    if (status == DFS_OK)
+        *ret_node = server->record->node;
+    return status;
 }
 
-enum dfs_status cli_node_forget(int argc, char **argv)
+static enum dfs_status forget(struct cli *cli, const struct forget *given)
 {
-    struct dfs_m_forget order = {.force = false};
-    struct cli_session session;
-    struct cli cli;
-    char what[96];
-    int at;
-    enum dfs_status rc;
+    const char *name = cli->operands[0];
+    struct dfs_m_forget order = {.force = given->yes, .revoke = given->revokes};
+    char what[WHAT_BYTES];
 
-    cli_options_init(&cli, "node forget", forget_list, sizeof forget_list / sizeof forget_list[0]);
-    while ((at = cli_options_next(&cli, argc, argv)) >= 0)
-        *(at == FORGET_YES ? &order.force : &order.revoke) = true;
-    if (at == DFS_OPTIONS_BAD)
-        return DFS_BAD_USAGE;
-    rc = cli_check_arguments(&cli, 1, 1, "argument NAME");
-    if (rc != DFS_OK)
-        return rc;
-    if (dfs_service_kind_of(dfs_text_of(cli.operands[0])) != DFS_SERVICE_KINDS)
-        return cli_service_forget(&cli, cli.operands[0], order.revoke != 0);
-    (void)snprintf(what, sizeof what, "FORGET %.80s", cli.operands[0]);
-    rc = cli_session_open(&session, &cli, true, what);
-    if (rc != DFS_OK)
-        return rc;
-    rc = find_to_forget(&session, what, cli.operands[0], &order.node);
-    if (rc == DFS_OK)
-        rc = cli_session_do(&session, what, DFS_CLIENT_FORGET, &order, NULL, NULL);
-    if (rc == DFS_OK && cli.json)
+    if (dfs_service_kind_of(dfs_text_of(name)) != DFS_SERVICE_KINDS)
+        return cli_service_forget(cli, name, given->revokes);
+    (void)snprintf(what, sizeof what, "FORGET %.80s", name);
+    enum dfs_status status = cli_connect(cli, what);
+
+    if (status == DFS_OK)
+        status = find_to_forget(&cli->session, what, name, &order.node);
+    if (status == DFS_OK)
+        status = cli_call_forget(&cli->session, what, &order, nullptr);
+    if (status != DFS_OK)
+        return status;
+    if (cli->json)
         cli_print_json(json_pack("{s:o}", "node", cli_json_id(&order.node)));
-    else if (rc == DFS_OK)
-        (void)printf("%s was removed from the cluster%s\n", dfs_quote_text(cli.operands[0]).text,
-                     order.revoke ? " and cannot rejoin" : "");
-    cli_session_close(&session);
-    return rc;
+    else if (given->revokes)
+        (void)printf("%s was removed from the cluster and cannot rejoin\n", dfs_quote_text(name).text);
+    else
+        (void)printf("%s was removed from the cluster\n", dfs_quote_text(name).text);
+    return DFS_OK;
 }
 
-/* The subcommands -------------------------------------------------------------------------------------------------- */
-
-enum dfs_status cli_node_drain(int argc, char **argv)
-{
-    return drain("node drain", true, argc, argv);
-}
-
-enum dfs_status cli_node_undrain(int argc, char **argv)
-{
-    return drain("node undrain", false, argc, argv);
-}
+CLI_COMMAND_WITH(node_forget, forget, forget, forget_options, .required = {"argument NAME"});

@@ -10,22 +10,31 @@
 
 #define WHAT "SAFE-TO-STOP"
 
+struct safe_to_stop {
+    bool names_hosts;
+};
+
+static const struct cli_option options[] = {
+    CLI_FLAG(safe_to_stop, names_hosts, "host", 0, "each NAME is a host: judge a reboot of it, with all its servers"),
+};
+
 static void print_unreadable(const struct cli_without *without)
 {
     if (without->unreadable > 0)
         (void)printf("no: %llu block%s would become unreadable, because no other running data server has an intact "
                      "replica; affected files include:\n",
                      (unsigned long long)without->unreadable, cli_plural(without->unreadable));
-    for (size_t i = 0; i < json_array_size(without->paths); i++)
-        (void)printf("  %s\n", dfs_quote_text(json_string_value(json_array_get(without->paths, i))).text);
+    for (size_t i = 0; i < without->paths->count; i++)
+        (void)printf("  %s\n", dfs_quote_text(without->paths->at[i]->path.at).text);
 }
 
 static json_t *verdict_json(const struct cli_without *without, bool is_safe, const char *refusal)
 {
     const struct dfs_text text = dfs_text_of(refusal);
 
-    return json_pack("{s:b, s:o, s:O, s:o}", "safe", (int)is_safe, "unreadable_blocks",
-                     cli_json_number(without->unreadable), "paths", without->paths, "refusal", cli_json_text(&text));
+    return json_pack("{s:b, s:o, s:o, s:o}", "safe", (int)is_safe, "unreadable_blocks",
+                     cli_json_number(without->unreadable), "paths", cli_fsck_paths_json(without->paths), "refusal",
+                     cli_json_text(&text));
 }
 
 static enum dfs_status judge_servers(const struct cli_without *without, bool as_json)
@@ -93,69 +102,48 @@ static enum dfs_status judge_hosts(const struct cli_without *without, bool as_js
     return cli_answer(is_safe);
 }
 
-static void take_reach(void *ctx, const struct dfs_client_result *result)
-{
-    if (result->status == DFS_OK && result->number == DFS_MSG_HEALTH_DONE)
-        cli_standby_reach_init(ctx, result->message);
-}
-
 static enum dfs_status add_own_objection(struct cli_session *session, struct cli_without *without)
 {
-    struct cli_standby_reach reach = {.count = 0};
-    const enum dfs_status rc = cli_session_do(session, WHAT, DFS_CLIENT_HEALTH, NULL, take_reach, &reach);
+    CLI_OWNED struct dfs_m_health_done *health = nullptr;
+    struct cli_standby_reach reach;
+    const enum dfs_status status = cli_call_health(session, WHAT, nullptr, &health);
 
+    if (status != DFS_OK)
+        return status;
+    cli_standby_reach_init(&reach, health);
     (void)cli_standby_reach_test(&reach, without->objection);
-    return rc;
+    return DFS_OK;
 }
 
-static enum dfs_status ask(struct cli_session *session, const struct cli *cli, struct cli_stopping *stopping)
+static enum dfs_status safe_to_stop(struct cli *cli, const struct safe_to_stop *given)
 {
-    struct cli_without without = {.paths = json_array()};
-    const bool is_about_hosts = stopping->hosts_count > 0;
-    json_t *servers = NULL;
-    enum dfs_status rc = is_about_hosts ? DFS_OK : cli_stopping_read(session, cli, WHAT, stopping, &servers);
+    CLI_SCOPED(cli_servers) servers = {};
+    CLI_SCOPED(cli_fsck_paths) paths = {};
+    struct cli_without without = {.paths = &paths};
+    struct cli_stopping stopping = {};
+    enum dfs_status status;
 
-    if (rc == DFS_OK)
-        rc = cli_without_ask(session, WHAT, stopping, &without);
-    if (rc == DFS_OK && is_about_hosts && without.stops == 0 && without.objection[0] == '\0')
-        rc = add_own_objection(session, &without);
-    if (rc == DFS_OK)
-        rc = is_about_hosts ? judge_hosts(&without, cli->json) : judge_servers(&without, cli->json);
-    json_decref(without.paths);
-    json_decref(servers);
-    return rc;
-}
-
-enum dfs_status cli_node_safe_to_stop(int argc, char **argv)
-{
-    static const struct dfs_option list[] = {
-        {"host", 0, NULL, "each NAME is a host: judge a reboot of it, with all its servers"}, CLI_OPTIONS};
-    struct cli_stopping stopping = {.count = 0};
-    struct cli_session session;
-    struct cli cli;
-    bool names_hosts = false;
-    int at;
-    enum dfs_status rc;
-
-    cli_options_init(&cli, "node safe-to-stop", list, sizeof list / sizeof list[0]);
-    while ((at = cli_options_next(&cli, argc, argv)) >= 0)
-        names_hosts = true;
-    if (at == DFS_OPTIONS_BAD)
-        return DFS_BAD_USAGE;
-    rc = cli_check_arguments(&cli, 1, DFS_WITHOUT_NODES_MAX, "argument NAME");
-    if (rc != DFS_OK)
-        return rc;
-    for (int i = 0; names_hosts && i < cli.operands_count; i++) {
-        if (strlen(cli.operands[i]) > DFS_SERVER_NAME_BYTES_MAX)
-            return cli_bad_usage(&cli, "a host name has at most %d bytes", DFS_SERVER_NAME_BYTES_MAX);
-        stopping.hosts[stopping.hosts_count++].words = dfs_text_of(cli.operands[i]);
+    for (int i = 0; given->names_hosts && i < cli->operands_count; i++) {
+        if (strlen(cli->operands[i]) > DFS_SERVER_NAME_BYTES_MAX)
+            return cli_bad_usage(cli, "a host name has at most %d bytes", DFS_SERVER_NAME_BYTES_MAX);
+        stopping.hosts[stopping.hosts_count++].words = dfs_text_of(cli->operands[i]);
     }
-    rc = cli_host_session_is_default(&cli, SERVICE_CONFIG_DIR)
-             ? cli_host_session_begin(SERVICE_CONFIG_DIR, 0, WHAT, &session)
-             : cli_session_open(&session, &cli, true, WHAT);
-    if (rc != DFS_OK)
-        return rc;
-    rc = ask(&session, &cli, &stopping);
-    cli_session_close(&session);
-    return rc;
+    if (cli_host_session_is_default(cli, SERVICE_CONFIG_DIR))
+        status = cli_host_session_begin(SERVICE_CONFIG_DIR, 0, WHAT, &cli->session);
+    else
+        status = cli_connect(cli, WHAT);
+    if (status == DFS_OK && !given->names_hosts)
+        status = cli_stopping_read(cli, WHAT, &stopping, &servers);
+    if (status == DFS_OK)
+        status = cli_without_ask(&cli->session, WHAT, &stopping, &without);
+    if (status == DFS_OK && given->names_hosts && without.stops == 0 && without.objection[0] == '\0')
+        status = add_own_objection(&cli->session, &without);
+    if (status != DFS_OK)
+        return status;
+    if (given->names_hosts)
+        return judge_hosts(&without, cli->json);
+    return judge_servers(&without, cli->json);
 }
+
+CLI_COMMAND_WITH(node_safe_to_stop, safe_to_stop, safe_to_stop, options, .required = {"argument NAME"},
+                 .optional = DFS_WITHOUT_NODES_MAX - 1);

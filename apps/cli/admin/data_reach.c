@@ -2,9 +2,7 @@
 
 #include "apps/cli/admin/servers.h"
 #include "apps/cli/admin/status_problems.h"
-#include "apps/common/address.h"
 #include "apps/common/daemon/dial.h"
-#include "core/base/mem.h"
 #include "core/conf/words.h"
 
 #include <string.h>
@@ -31,75 +29,75 @@ static bool is_reported(json_t *health, const char *node)
     return false;
 }
 
-/* Returns the servers to test. ret_addrs gets their addresses. */
-static json_t *select_working(json_t *servers, json_t *health, struct dfs_addr *ret_addrs)
+static bool is_to_be_tested(const struct cli_server *server, json_t *health)
 {
-    json_t *working = json_array();
+    const struct dfs_w_server *record = server->record;
+    const bool works = record->state == DFS_NODE_ACTIVE || record->state == DFS_NODE_DRAINING;
 
-    for (size_t i = 0; i < json_array_size(servers); i++) {
-        json_t *server = json_array_get(servers, i);
-        struct dfs_addr *addr = &ret_addrs[json_array_size(working)];
-
-        if (dfs_words_find("ACTIVE|DRAINING", cli_text_of(server, "state")) < 0 ||
-            is_reported(health, cli_text_of(server, "node")))
-            continue;
-        if (dfs_address_resolve(cli_text_of(server, "address"), addr, NULL) == DFS_OK && addr->port != 0)
-            (void)json_array_append_new(working, json_pack("{s:s, s:s, s:s}", "node", cli_text_of(server, "node"),
-                                                           "name", cli_text_of(server, "name"), "address",
-                                                           cli_text_of(server, "address")));
-    }
-    return working;
+    return works && record->addr.port != 0 && !is_reported(health, server->id);
 }
 
-static void report_failed(json_t *failed, size_t total, bool is_acknowledged, json_t *health)
+static json_t *failed_json(const struct cli_servers *failed)
 {
-    const size_t count = json_array_size(failed);
+    json_t *array = json_array();
+
+    for (const struct cli_server *server = failed->at; server < failed->at + failed->count; server++)
+        (void)json_array_append_new(array, json_pack("{s:s, s:s, s:s}", "node", server->id, "name",
+                                                     server->record->name.at, "address", server->address));
+    return array;
+}
+
+static void report_failed(const struct cli_servers *failed, size_t total, bool is_acknowledged, json_t *health)
+{
+    const size_t count = failed->count;
     struct dfs_conf_text text = {0};
 
     dfs_conf_text_add(&text, "%sthis host cannot connect to %zu of %zu data server%s",
                       is_acknowledged ? CHECK " is acknowledged: " : "", count, total, cli_plural(total));
     for (size_t i = 0; i < count && i < NAMES_SHOWN; i++)
-        dfs_conf_text_add(&text, "%s%s (%s)", i == 0 ? ": " : ", ",
-                          dfs_quote_text(cli_text_of(json_array_get(failed, i), "name")).text,
-                          cli_text_of(json_array_get(failed, i), "address"));
+        dfs_conf_text_add(&text, "%s%s (%s)", i == 0 ? ": " : ", ", dfs_quote_text(failed->at[i].record->name.at).text,
+                          failed->at[i].address);
     if (count > NAMES_SHOWN)
         dfs_conf_text_add(&text, " and %zu more%s", count - NAMES_SHOWN, is_acknowledged ? "" : "; --json lists all");
     if (is_acknowledged)
         (void)json_array_append_new(json_object_get(health, "notes"), json_string(text.bytes));
     else
-        cli_add_own_check(health,
-                          json_pack("{s:s, s:s, s:s, s:s, s:O}", "name", CHECK, "text", text.bytes, "remedy", REMEDY,
-                                    "severity", count == total ? "critical" : "warning", "servers", failed));
+        cli_add_own_check(health, json_pack("{s:s, s:s, s:s, s:s, s:o}", "name", CHECK, "text", text.bytes, "remedy",
+                                            REMEDY, "severity", count == total ? "critical" : "warning", "servers",
+                                            failed_json(failed)));
     dfs_conf_text_close(&text);
 }
 
 void cli_data_reach_report(struct cli_session *session, dfs_time_ns deadline, bool is_acknowledged, json_t *health)
 {
-    json_t *servers = cli_servers_names(session);
-    struct dfs_addr *addrs = dfs_alloc_zero_array(json_array_size(servers) + 1, sizeof *addrs);
-    json_t *working = select_working(servers, health, addrs);
-    const size_t count = json_array_size(working);
-    enum dfs_dial_result *results = dfs_alloc_zero_array(count + 1, sizeof *results);
-    json_t *failed = json_array();
-    size_t untested = json_array_size(servers) == 0 ? cli_number_of(json_object_get(health, "nodes"), "ACTIVE") : 0;
+    CLI_SCOPED(cli_servers) servers = cli_servers_fetch_quietly(session);
+    CLI_SCOPED(cli_servers) failed = {};
+    CLI_OWNED struct dfs_addr *addrs = dfs_alloc_zero_array(servers.count, sizeof *addrs);
+    CLI_OWNED enum dfs_dial_result *results = dfs_alloc_zero_array(servers.count, sizeof *results);
+    CLI_OWNED size_t *positions = dfs_alloc_zero_array(servers.count, sizeof *positions);
+    size_t count = 0;
+    size_t untested = 0;
 
+    if (servers.count == 0)
+        untested = cli_number_of(json_object_get(health, "nodes"), "ACTIVE");
+    for (size_t i = 0; i < servers.count; i++) {
+        if (!is_to_be_tested(&servers.at[i], health))
+            continue;
+        positions[count] = i;
+        addrs[count++] = servers.at[i].record->addr;
+    }
     (void)dfs_real_raise_descriptor_limit();
     dfs_dial_many(addrs, count, deadline, results);
     for (size_t i = 0; i < count; i++) {
         untested += results[i] == DFS_DIAL_UNTESTED;
         if (results[i] == DFS_DIAL_FAILED)
-            (void)json_array_append(failed, json_array_get(working, i));
+            (void)cli_servers_add(&failed, servers.at[positions[i]].record);
     }
-    if (json_array_size(failed) > 0)
-        report_failed(failed, count, is_acknowledged, health);
+    if (failed.count > 0)
+        report_failed(&failed, count, is_acknowledged, health);
     if (untested > 0)
         (void)json_array_append_new(json_object_get(health, "notes"),
                                     json_sprintf("the connection to %zu data server%s could not be tested in time; "
                                                  "repeat with a longer --timeout",
                                                  untested, cli_plural(untested)));
-    json_decref(failed);
-    json_decref(working);
-    json_decref(servers);
-    dfs_free(results);
-    dfs_free(addrs);
 }

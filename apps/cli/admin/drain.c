@@ -71,9 +71,9 @@ enum dfs_status cli_drain_wait(struct cli_session *session, const char *what, st
 {
     const bool shows = isatty(STDERR_FILENO) != 0;
     char words[CLI_WORDS_BYTES];
-    enum dfs_status rc = DFS_OK;
+    enum dfs_status status = DFS_OK;
 
-    while (rc == DFS_OK && cli_drain_blocks_left(left) > 0 && cli_drain_obstacle(left, words)[0] == '\0' &&
+    while (status == DFS_OK && cli_drain_blocks_left(left) > 0 && cli_drain_obstacle(left, words)[0] == '\0' &&
            session->interrupts == 0) {
         const dfs_time_ns until = dfs_time_add(dfs_real_mono(), DRAIN_LOOK_NS);
 
@@ -81,11 +81,13 @@ enum dfs_status cli_drain_wait(struct cli_session *session, const char *what, st
             (void)fprintf(stderr, "\r\033[K%s", cli_drain_left(left, words));
         while (dfs_real_mono() < until && session->interrupts == 0)
             cli_session_poll(session, (int)(DRAIN_LOOK_NS / DFS_MILLISECONDS / 10));
-        rc = cli_without_ask(session, what, typed, left);
+        status = cli_without_ask(session, what, typed, left);
     }
     if (shows)
         (void)fprintf(stderr, "\r\033[K");
     if (session->interrupts > 0)
         return DFS_ABORTED;
-    return rc != DFS_OK ? rc : cli_answer(cli_drain_blocks_left(left) == 0);
+    if (status != DFS_OK)
+        return status;
+    return cli_answer(cli_drain_blocks_left(left) == 0);
 }

@@ -12,7 +12,7 @@ const char *cli_drain_obstacle(const struct cli_without *left, char words[CLI_WO
 /* "1204 blocks (3.4 GB) left to copy, about 5 min". Returns `words`. */
 const char *cli_drain_left(const struct cli_without *left, char words[CLI_WORDS_BYTES]);
 
-/* Shows the progress on a terminal. Returns 0 when the drain has ended, 1 if it never can, or the exit code. */
+/* Shows the progress on a terminal. Returns OK when the drain has ended, and CLI_ANSWER_NO if it never can. */
 enum dfs_status cli_drain_wait(struct cli_session *session, const char *what, struct cli_stopping *typed,
                                struct cli_without *left);
 

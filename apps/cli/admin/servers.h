@@ -1,41 +1,75 @@
 /*
  * servers.h - the data servers of a cluster and their names, for all commands that show or take one.
  *
- * A data server is called by its own name, by a name of the profile, or by its id; the first eight digits of the id are enough.
+ * A data server is called by its own name, by a name of the profile, or by its id; eight digits of the id are enough.
  */
 #ifndef DFS_APPS_CLI_SERVERS_H
 #define DFS_APPS_CLI_SERVERS_H
 
-#include "apps/cli/cli.h"
+#include "apps/cli/admin/records.h"
+#include "apps/common/address.h"
 #include "core/conf/text.h"
 
-/* A name, quoted, with a part of the id. */
-#define CLI_LABEL_BYTES (DFS_QUOTED_BYTES + 16)
+struct cli_server {
+    struct dfs_w_server *record; /* a server without a name has that of the profile, or the first digits of its id */
+    char id[DFS_ID_TEXT_BYTES];
+    char address[DFS_ADDRESS_TEXT_BYTES];
+    uint32_t release;
+    uint32_t flags; /* DFS_SERVER_... */
+    uint64_t overhead_bytes;
+    bool has_flags; /* an older leader reports neither of these two */
+    bool has_overhead;
+};
 
-/* All data servers, as `dfs node list --json` prints them. Who may not administrate the cluster gets ids, names and states only. Returns 0, or the exit code after
- * printing a failure. */
-enum dfs_status cli_servers_read(struct cli_session *session, const char *what, json_t **ret_servers);
+/* It starts zeroed. */
+struct cli_servers {
+    struct cli_server *at;
+    size_t count;
+};
 
-/* The same for commands that only want to show names: without an answer the list is empty. */
-json_t *cli_servers_names(struct cli_session *session);
+/* Appends a copy of the record. The result is valid until the next server is added. */
+struct cli_server *cli_servers_add(struct cli_servers *servers, const struct dfs_w_server *record);
+void cli_servers_close(struct cli_servers *servers);
 
-/* What a terminal shows for each server: its name, with a part of the id where another server has the same name.
- * Returns a new reference. */
-json_t *cli_server_labels(json_t *servers);
+/* Fills an empty list with all data servers. It stays empty after a failure, which is printed. A user who may not
+ * administer the cluster gets only ids, names and states. */
+enum dfs_status cli_servers_fetch(struct cli_session *session, const char *what, struct cli_servers *servers);
 
-/* One of those labels, or else `id` itself. */
-const char *cli_server_label(json_t *labels, const char *id);
+/* The same for commands that only want to show names, so a failure is not printed. */
+struct cli_servers cli_servers_fetch_quietly(struct cli_session *session);
 
-/* The server that `typed` means. Returns 0, or the exit code after printing that there is none, or that there are several. */
-enum dfs_status cli_server_find(const struct cli_session *session, json_t *servers, const char *what, const char *typed,
-                                json_t **ret_server);
+/* As `dfs node list --json` prints them. */
+json_t *cli_servers_json(const struct cli_servers *servers);
 
-/* The same for a server that is to be read from. It reads the list itself. */
+/* What a terminal shows for a server: its name, with a part of the id if another server has the same name. A server
+ * that is not in the list is shown by its id. */
+struct cli_label {
+    char text[DFS_QUOTED_BYTES + 16];
+};
+struct cli_label cli_label_of(const struct cli_servers *servers, const struct dfs_id *node);
+
+/* Finds the server that `typed` means, or prints that there is none, or that there are several. */
+enum dfs_status cli_servers_pick(const struct cli_session *session, const struct cli_servers *servers, const char *what,
+                                 const char *typed, const struct cli_server **ret_server);
+
+/* The same for a server that is to be read from. It fetches the list itself. */
 enum dfs_status cli_server_find_running(struct cli_session *session, const char *what, const char *typed,
                                         struct dfs_id *ret_node);
 
-/* Members of such an object. A missing one is "" or 0. */
+/* Members of an object, such as the report of dfs status. A missing one is "" or 0. */
 const char *cli_text_of(json_t *object, const char *key);
 uint64_t cli_number_of(json_t *object, const char *key);
+
+/* The same list as JSON -------------------------------------------------------------------------------------------- */
+
+/* As cli_servers_fetch, cli_servers_fetch_quietly and cli_servers_pick, for the result of cli_servers_json. */
+enum dfs_status cli_servers_read(struct cli_session *session, const char *what, json_t **ret_servers);
+json_t *cli_servers_names(struct cli_session *session);
+enum dfs_status cli_server_find(const struct cli_session *session, json_t *servers, const char *what, const char *typed,
+                                json_t **ret_server);
+
+/* A new object that maps ids to labels, and one of those labels, or else `id` itself. */
+json_t *cli_server_labels(json_t *servers);
+const char *cli_server_label(json_t *labels, const char *id);
 
 #endif

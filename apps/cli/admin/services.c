@@ -21,7 +21,7 @@ void cli_service_report(struct cli_session *session, const struct dfs_service_dr
     struct cli_job job;
 
     session->quiet = true;
-    cli_session_start(session, &job, DFS_CLIENT_REPORT_SERVICE, &draft->message, NULL, NULL);
+    cli_session_start(session, &job, DFS_CLIENT_REPORT_SERVICE, &draft->message, nullptr, nullptr);
     while (!job.is_done && !session->cancelled && dfs_real_mono() < until)
         cli_session_poll(session, POLL_MS);
     cli_session_leave(session, &job);
@@ -38,46 +38,40 @@ void cli_service_report_backup(struct cli_session *session, const char *detail, 
     struct dfs_service_draft draft;
 
     dfs_service_draft_init(&draft, DFS_SERVICE_BACKUP, detail, period_ms);
-    dfs_service_draft_set(&draft, error, NULL);
+    dfs_service_draft_set(&draft, error, nullptr);
     cli_service_report(session, &draft);
     cli_session_close(session);
 }
 
 /* dfs status ------------------------------------------------------------------------------------------------------- */
 
-struct listing {
-    json_t *services; /* sorted by name */
-    struct dfs_m_services next;
-};
-
-static void take_page(void *ctx, const struct dfs_client_result *result)
+static void insert_by_name(json_t *services, json_t *take_service)
 {
-    struct listing *listing = ctx;
-    const struct dfs_m_services_page *page = result->message;
+    const char *name = cli_text_of(take_service, "name");
+    size_t at = json_array_size(services);
 
-    if (result->number != DFS_MSG_SERVICES_PAGE)
-        return;
-    listing->next.after = page->next;
-    for (uint32_t i = 0; i < page->services_count; i++) {
-        json_t *service = dfs_service_json(&page->services[i]);
-        const char *name = cli_text_of(service, "name");
-        size_t at = json_array_size(listing->services);
-
-        while (at > 0 && strcmp(cli_text_of(json_array_get(listing->services, at - 1), "name"), name) > 0)
-            at--;
-        (void)json_array_insert_new(listing->services, at, service);
-    }
+    while (at > 0 && strcmp(cli_text_of(json_array_get(services, at - 1), "name"), name) > 0)
+        at--;
+    (void)json_array_insert_new(services, at, take_service);
 }
 
 enum dfs_status cli_services_read(struct cli_session *session, json_t *health)
 {
-    struct listing listing = {.services = json_array()};
-    enum dfs_status rc = DFS_OK;
+    CLI_OWNED struct dfs_m_services_page *page = nullptr;
+    struct dfs_m_services from = {};
+    json_auto_t *services = json_array();
 
-    for (bool more = cli_number_of(health, "services_total") > 0; more; more = rc == DFS_OK && listing.next.after != 0)
-        rc = cli_session_do(session, "STATUS", DFS_CLIENT_SERVICES, &listing.next, take_page, &listing);
-    (void)json_object_set_new(health, "services", listing.services);
-    return rc;
+    (void)json_object_set(health, "services", services);
+    for (bool more = cli_number_of(health, "services_total") > 0; more; more = from.after != 0) {
+        const enum dfs_status status = cli_call_services(session, "STATUS", &from, &page);
+
+        if (status != DFS_OK)
+            return status;
+        for (uint32_t i = 0; i < page->services_count; i++)
+            insert_by_name(services, dfs_service_json(&page->services[i]));
+        from.after = page->next;
+    }
+    return DFS_OK;
 }
 
 /* mirror@vault:/srv/copy (ann, 0.5.0) failed, last run 2027-01-01 04:05:00, next due 2027-01-01 05:05:00: ... */
@@ -142,25 +136,22 @@ void cli_trash_state_print(json_t *health)
 
 /* dfs node forget -------------------------------------------------------------------------------------------------- */
 
-enum dfs_status cli_service_forget(const struct cli *cli, const char *name, bool revokes)
+enum dfs_status cli_service_forget(struct cli *cli, const char *name, bool revokes)
 {
     const struct dfs_m_forget order = {.service = dfs_text_of(name)};
     char shown[CLI_SHOWN_BYTES];
-    struct cli_session session;
 
     if (revokes)
         return cli_bad_usage(cli, "--revoke is for data servers; to lock out a service, change its account's password");
     if (order.service.count > DFS_SERVICE_NAME_BYTES_MAX || dfs_printable_bytes(order.service) < order.service.count)
         return cli_bad_usage(cli, "invalid name of a service; copy it from dfs status");
-    enum dfs_status rc = cli_session_open(&session, cli, true, "FORGET");
+    enum dfs_status status = cli_connect(cli, "FORGET");
 
-    if (rc != DFS_OK)
-        return rc;
-    rc = cli_session_do(&session, "FORGET", DFS_CLIENT_FORGET, &order, NULL, NULL);
-    if (rc == DFS_OK && cli->json)
+    if (status == DFS_OK)
+        status = cli_call_forget(&cli->session, "FORGET", &order, nullptr);
+    if (status == DFS_OK && cli->json)
         cli_print_json(json_pack("{s:s}", "service", name));
-    else if (rc == DFS_OK)
+    else if (status == DFS_OK)
         (void)printf("%s was removed from the status; it returns if it runs again\n", cli_shown(name, shown));
-    cli_session_close(&session);
-    return rc;
+    return status;
 }

@@ -16,12 +16,12 @@ void cli_service_report(struct cli_session *session, const struct dfs_service_dr
 /* The outcome of a backup. `error` NULL: it has succeeded. Closes the session. */
 void cli_service_report_backup(struct cli_session *session, const char *detail, uint64_t period_ms, const char *error);
 
-/* Adds the key "services" to the JSON of dfs status. Returns the exit code. */
+/* Adds the key "services" to the JSON of dfs status. */
 enum dfs_status cli_services_read(struct cli_session *session, json_t *health);
 void cli_services_print(json_t *health);
 void cli_trash_state_print(json_t *health);
 
-/* dfs node forget. Returns -1 if the name is not that of a service, otherwise the exit code. */
-enum dfs_status cli_service_forget(const struct cli *cli, const char *name, bool revokes);
+/* dfs node forget, for the name of a service. */
+enum dfs_status cli_service_forget(struct cli *cli, const char *name, bool revokes);
 
 #endif

@@ -4,15 +4,30 @@
 #ifndef DFS_APPS_CLI_ADMIN_SURVEY_H
 #define DFS_APPS_CLI_ADMIN_SURVEY_H
 
-#include "apps/cli/cli.h"
+#include "apps/cli/admin/servers.h"
 #include "core/conf/settings.h"
+
+CLI_RECORDS(cli_domains, domain);
+
+/* A metadata server or a member of etcd. It points into the survey's `health`. */
+struct cli_place {
+    const char *name;
+    const struct dfs_addr *addr; /* nullptr: a member of an external etcd */
+};
+
+struct cli_places {
+    struct cli_place *at;
+    size_t count;
+};
 
 /* Zeroed before use. */
 struct cli_survey {
-    json_t *servers;  /* as cli_servers_read, with "host" and "filesystem" where known */
-    json_t *settings; /* an object, as in a configuration file */
-    json_t *metadata; /* objects with "name" and "address", the leader first; empty: the only one has neither */
-    json_t *etcd;     /* the same for the members of etcd; those of an external one have no address */
+    struct dfs_m_health_done *health;
+    struct cli_servers servers;
+    struct cli_domains domains; /* their hosts and file systems, where known */
+    json_t *settings;           /* an object, as in a configuration file */
+    struct cli_places metadata; /* the leader first; empty: the only one has no name or address */
+    struct cli_places etcd;
     struct dfs_w_file_class classes[DFS_CENSUS_CLASSES];
     struct dfs_w_file_class coded[DFS_CENSUS_CLASSES]; /* the part of each class that depends on shards */
     uint32_t auth_servers;
@@ -24,7 +39,7 @@ struct cli_survey {
     bool is_streamed;
 };
 
-/* Returns 0, or the exit code after printing a failure. Close the survey in either case. */
+/* A failure is printed. Close the survey in any case. */
 enum dfs_status cli_survey_take(struct cli_session *session, const char *what, struct cli_survey *survey);
 void cli_survey_close(struct cli_survey *survey);
 

@@ -1,24 +1,17 @@
 #include "apps/cli/admin/without.h"
 
-#include "apps/cli/admin/servers.h"
+#include "core/base/minmax.h"
 
 #include <stdio.h>
 
 /* Files that safe-to-stop names. */
 #define PATHS_SHOWN 10
 
-static void take_without(void *ctx, const struct dfs_client_result *result)
+static void add_page(struct cli_without *without, const struct dfs_m_without_page *page)
 {
-    struct cli_without *without = ctx;
-    const struct dfs_m_without_page *page = result->message;
-
-    if (result->status != DFS_OK || result->number != DFS_MSG_WITHOUT_PAGE)
-        return;
-    without->next = page->next;
     without->stops |= page->stops;
     if (page->objection.count > 0)
-        (void)snprintf(without->objection, sizeof without->objection, "%.*s", (int)page->objection.count,
-                       page->objection.at);
+        (void)snprintf(without->objection, sizeof without->objection, "%s", page->objection.at);
     without->unreadable += page->unreadable;
     without->nowhere_else += page->nowhere_else;
     without->thin += page->thin;
@@ -27,46 +20,50 @@ static void take_without(void *ctx, const struct dfs_client_result *result)
     without->crowded += page->crowded;
     without->disputed += page->disputed;
     without->thin_bytes += page->thin_bytes;
-    without->wanted = page->wanted > without->wanted ? page->wanted : without->wanted;
+    without->wanted = (uint32_t)dfs_max(without->wanted, page->wanted);
     without->keepers = page->keepers;
     without->orphans = page->orphans;
     without->room_bytes = page->room_bytes;
     without->bytes_per_s = page->repair_bytes_per_s;
-    (void)snprintf(without->refusal, sizeof without->refusal, "%.*s", (int)page->refusal.count, page->refusal.at);
-    for (uint32_t i = 0; i < page->paths_count && json_array_size(without->paths) < PATHS_SHOWN; i++)
-        (void)json_array_append_new(without->paths, cli_json_text(&page->paths[i].path));
+    (void)snprintf(without->refusal, sizeof without->refusal, "%s", page->refusal.at);
+    if (without->paths != nullptr)
+        cli_fsck_paths_add(without->paths, page->paths,
+                           dfs_min(page->paths_count, PATHS_SHOWN - without->paths->count));
 }
 
 enum dfs_status cli_without_ask(struct cli_session *session, const char *what, struct cli_stopping *typed,
                                 struct cli_without *without)
 {
-    enum dfs_status rc;
+    CLI_OWNED struct dfs_m_without_page *page = nullptr;
+    struct dfs_m_without ask = {
+        .nodes = typed->nodes, .nodes_count = typed->count, .hosts = typed->hosts, .hosts_count = typed->hosts_count};
 
     *without = (struct cli_without){.paths = without->paths};
     do {
-        const struct dfs_m_without ask = {.nodes = typed->nodes,
-                                          .nodes_count = typed->count,
-                                          .next = without->next,
-                                          .hosts = typed->hosts,
-                                          .hosts_count = typed->hosts_count};
+        const enum dfs_status status = cli_call_without(session, what, &ask, &page);
 
-        without->next = 0;
-        rc = cli_session_do(session, what, DFS_CLIENT_WITHOUT, &ask, take_without, without);
-    } while (rc == DFS_OK && without->next != 0 && session->interrupts == 0);
-    return rc == DFS_OK && without->next != 0 ? DFS_ABORTED : rc;
+        if (status != DFS_OK)
+            return status;
+        add_page(without, page);
+        if (page->next == 0)
+            return DFS_OK;
+        ask.next = page->next;
+    } while (session->interrupts == 0);
+    return DFS_ABORTED;
 }
 
-enum dfs_status cli_stopping_read(struct cli_session *session, const struct cli *cli, const char *what,
-                                  struct cli_stopping *typed, json_t **ret_servers)
+enum dfs_status cli_stopping_read(struct cli *cli, const char *what, struct cli_stopping *typed,
+                                  struct cli_servers *servers)
 {
-    enum dfs_status rc = cli_servers_read(session, what, ret_servers);
+    enum dfs_status status = cli_servers_fetch(&cli->session, what, servers);
 
-    for (int i = 0; rc == DFS_OK && i < cli->operands_count; i++) {
-        json_t *server = NULL;
+    DFS_ASSERT(typed->count == 0 && cli->operands_count <= DFS_WITHOUT_NODES_MAX);
+    for (int i = 0; status == DFS_OK && i < cli->operands_count; i++) {
+        const struct cli_server *server = nullptr;
 
-        rc = cli_server_find(session, *ret_servers, what, cli->operands[i], &server);
-        if (rc == DFS_OK && dfs_id_parse(cli_text_of(server, "node"), &typed->nodes[typed->count].node))
-            typed->count++;
+        status = cli_servers_pick(&cli->session, servers, what, cli->operands[i], &server);
+        if (status == DFS_OK)
+            typed->nodes[typed->count++].node = server->record->node;
     }
-    return rc;
+    return status;
 }

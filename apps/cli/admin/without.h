@@ -2,7 +2,7 @@
 #ifndef DFS_APPS_CLI_ADMIN_WITHOUT_H
 #define DFS_APPS_CLI_ADMIN_WITHOUT_H
 
-#include "apps/cli/cli.h"
+#include "apps/cli/admin/servers.h"
 
 struct cli_stopping {
     struct dfs_w_member nodes[DFS_WITHOUT_NODES_MAX];
@@ -11,13 +11,12 @@ struct cli_stopping {
     uint32_t hosts_count;
 };
 
-/* The sum of all pages of WITHOUT_PAGE. The caller owns `paths`, an array or NULL. */
+/* The sum of all pages of WITHOUT_PAGE. The caller owns `paths`, which may be nullptr. */
 struct cli_without {
-    uint32_t next;
-    uint64_t unreadable;   /* blocks that no other server could send */
-    json_t *paths;         /* of some of them */
-    uint64_t nowhere_else; /* blocks of which no other server is known to have a replica */
-    uint64_t thin;         /* blocks that need more copies on other servers */
+    uint64_t unreadable;          /* blocks that no other server could send */
+    struct cli_fsck_paths *paths; /* of some of them */
+    uint64_t nowhere_else;        /* blocks of which no other server is known to have a replica */
+    uint64_t thin;                /* blocks that need more copies on other servers */
     uint64_t thin_bytes;
     uint32_t wanted; /* the most copies that one of them needs */
     uint32_t keepers;
@@ -33,11 +32,11 @@ struct cli_without {
     uint8_t stops;
 };
 
-/* Adds the data servers that the arguments name. The caller releases the list of all. Returns 0 or the exit code. */
-enum dfs_status cli_stopping_read(struct cli_session *session, const struct cli *cli, const char *what,
-                                  struct cli_stopping *typed, json_t **ret_servers);
+/* Adds the data servers that the operands name, and fills `servers` with all of them. */
+enum dfs_status cli_stopping_read(struct cli *cli, const char *what, struct cli_stopping *typed,
+                                  struct cli_servers *servers);
 
-/* Has the leader examine all blocks. Returns 0 or the exit code. */
+/* Has the leader examine all blocks. */
 enum dfs_status cli_without_ask(struct cli_session *session, const char *what, struct cli_stopping *typed,
                                 struct cli_without *without);
 
