@@ -1,7 +1,6 @@
 /* dfs fsck: lists the files whose replicas are missing, corrupt or different. */
 #include "apps/cli/admin/findings.h"
 #include "apps/cli/admin/replication.h"
-#include "apps/cli/admin/servers.h"
 #include "apps/cli/snapshot/listing.h"
 #include "apps/lib/lib.h"
 #include "core/wire/snapshot.h"
@@ -10,16 +9,16 @@
 #include <string.h>
 
 struct fsck {
-    const char *prefix;
     bool with_snapshots;
     bool is_deep;
     bool resolves;
     bool must_exist;
     const char *keep;
 
+    const char *prefix;
     struct dfs_m_deep_checked deep;
     uint64_t resolved;
-    json_t *findings;
+    struct cli_findings findings;
     uint64_t files;
     uint64_t blocks;
     uint64_t whole;
@@ -27,28 +26,40 @@ struct fsck {
     uint64_t missing;
     uint64_t corrupt;
     uint64_t orphans;
-    json_t *paths;
-    json_t *misplaced; /* paths of whole files whose replicas could be spread over more hosts or zones */
-    json_t *low;       /* paths of files that have fewer replicas than the cluster's setting */
-    bool more;
+    struct cli_fsck_paths paths;
+    struct cli_fsck_paths misplaced; /* whole files whose replicas could be spread over more hosts or zones */
+    struct cli_fsck_paths low;       /* files that have fewer replicas than the cluster's setting */
     bool has_closed;
     bool has_under;
     bool has_offline;
-    char after[DFS_PATH_BYTES_MAX + 1];
 };
+
+static const struct cli_option options[] = {
+    CLI_FLAG(fsck, with_snapshots, "snapshots", 0, "also check every file of every snapshot"),
+    CLI_FLAG(fsck, is_deep, "deep", 0, "read and compare all replicas; without it, only known damage is reported"),
+    CLI_FLAG(fsck, resolves, "resolve", 0, "where replicas differ, reject those that cannot be decrypted"),
+    CLI_TEXT(fsck, keep, "keep", 0, "SERVER",
+             "with --resolve: replace the replicas that differ from this data server's"),
+    CLI_FLAG(fsck, must_exist, "must-exist", 0, "fail if nothing matches PREFIX, instead of printing a warning"),
+};
+
+static void close_fsck(void *given)
+{
+    struct fsck *fsck = given;
+
+    cli_findings_close(&fsck->findings);
+    cli_fsck_paths_close(&fsck->paths);
+    cli_fsck_paths_close(&fsck->misplaced);
+    cli_fsck_paths_close(&fsck->low);
+}
 
 static const char *verdict_name(uint8_t status)
 {
-    return status == DFS_EXISTS ? "REPLICAS_DIFFER" : dfs_status_name((enum dfs_status)status);
+    return status == DFS_EXISTS ? CLI_REPLICAS_DIFFER : dfs_status_name((enum dfs_status)status);
 }
 
-static void take_fsck(void *ctx, const struct dfs_client_result *result)
+static void add_page(struct fsck *fsck, const struct dfs_m_fsck_page *page)
 {
-    struct fsck *fsck = ctx;
-    const struct dfs_m_fsck_page *page = result->message;
-
-    if (result->status != DFS_OK || result->number != DFS_MSG_FSCK_PAGE)
-        return;
     fsck->files += page->files;
     fsck->blocks += page->blocks;
     fsck->whole += page->whole;
@@ -57,32 +68,32 @@ static void take_fsck(void *ctx, const struct dfs_client_result *result)
     fsck->corrupt += page->corrupt;
     fsck->orphans += page->orphans;
     for (uint32_t i = 0; i < page->paths_count; i++) {
-        const struct dfs_text *path = &page->paths[i].path;
+        const struct dfs_w_fsck_path *path = &page->paths[i];
 
-        fsck->has_closed = fsck->has_closed || page->paths[i].status == DFS_BLOCK_LOST;
-        fsck->has_under = fsck->has_under || page->paths[i].status == DFS_BLOCK_MISSING;
-        fsck->has_offline = fsck->has_offline || page->paths[i].status == DFS_UNAVAILABLE;
-        if (page->paths[i].status != DFS_OK)
-            (void)json_array_append_new(fsck->paths, json_pack("{s:o, s:s}", "path", cli_json_text(path), "status",
-                                                               verdict_name(page->paths[i].status)));
+        fsck->has_closed |= path->status == DFS_BLOCK_LOST;
+        fsck->has_under |= path->status == DFS_BLOCK_MISSING;
+        fsck->has_offline |= path->status == DFS_UNAVAILABLE;
+        if (path->status != DFS_OK)
+            cli_fsck_paths_add(&fsck->paths, path, 1);
         else if (page->more == 0 || i + 1 < page->paths_count) /* otherwise it only marks the end of the page */
-            (void)json_array_append_new(fsck->misplaced, cli_json_text(path));
-        memcpy(fsck->after, path->at, path->count);
-        fsck->after[path->count] = '\0';
+            cli_fsck_paths_add(&fsck->misplaced, path, 1);
     }
-    fsck->more = page->more != 0 && page->paths_count > 0;
 }
 
 static json_t *fsck_json(const struct fsck *fsck)
 {
     const struct dfs_m_deep_checked *deep = &fsck->deep;
-    json_t *json =
-        json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:O, s:O, s:O, s:O}", "files", cli_json_number(fsck->files),
-                  "blocks", cli_json_number(fsck->blocks), "whole", cli_json_number(fsck->whole), "under",
-                  cli_json_number(fsck->under), "missing", cli_json_number(fsck->missing), "corrupt",
-                  cli_json_number(fsck->corrupt), "orphans", cli_json_number(fsck->orphans), "paths", fsck->paths,
-                  "misplaced", fsck->misplaced, "low_replication", fsck->low, "findings", fsck->findings);
+    json_t *paths = json_array();
+    json_t *json = json_pack(
+        "{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "files", cli_json_number(fsck->files), "blocks",
+        cli_json_number(fsck->blocks), "whole", cli_json_number(fsck->whole), "under", cli_json_number(fsck->under),
+        "missing", cli_json_number(fsck->missing), "corrupt", cli_json_number(fsck->corrupt), "orphans",
+        cli_json_number(fsck->orphans), "paths", paths, "misplaced", cli_fsck_paths_json(&fsck->misplaced),
+        "low_replication", cli_fsck_paths_json(&fsck->low), "findings", cli_findings_json(&fsck->findings));
 
+    for (size_t i = 0; i < fsck->paths.count; i++)
+        (void)json_array_append_new(paths, json_pack("{s:o, s:s}", "path", cli_json_text(&fsck->paths.at[i]->path),
+                                                     "status", verdict_name(fsck->paths.at[i]->status)));
     if (fsck->resolves)
         (void)json_object_set_new(json, "resolved", cli_json_number(fsck->resolved));
     if (fsck->is_deep)
@@ -114,51 +125,39 @@ static void print_deep(const struct dfs_m_deep_checked *deep)
 /* Leaves out the disputed files that a finding describes better. */
 static void print_paths(const struct fsck *fsck)
 {
-    json_t *described = json_object();
-    char path[CLI_SHOWN_BYTES];
-    json_t *entry;
-    size_t i;
+    json_auto_t *described = json_object(); /* a set of paths */
+    char shown[CLI_SHOWN_BYTES];
 
-    json_array_foreach(fsck->findings, i, entry)
-    {
-        if (cli_finding_differs(entry))
-            (void)json_object_set(described, cli_text_of(entry, "path"), entry);
+    for (size_t i = 0; i < fsck->findings.count; i++) {
+        if (fsck->findings.at[i]->is_disputed != 0)
+            (void)json_object_set_new(described, fsck->findings.at[i]->path.at, json_true());
     }
-    json_array_foreach(fsck->paths, i, entry)
-    {
-        if (!cli_finding_differs(entry) || json_object_get(described, cli_text_of(entry, "path")) == NULL)
-            (void)printf("%s  %s\n", cli_text_of(entry, "status"), cli_shown(cli_text_of(entry, "path"), path));
+    for (size_t i = 0; i < fsck->paths.count; i++) {
+        const struct dfs_w_fsck_path *entry = fsck->paths.at[i];
+
+        if (entry->status != DFS_EXISTS || json_object_get(described, entry->path.at) == nullptr)
+            (void)printf("%s  %s\n", verdict_name(entry->status), cli_shown(entry->path.at, shown));
     }
-    json_decref(described);
 }
 
 static void print_fsck(struct cli_session *session, const struct fsck *fsck)
 {
-    json_t *entry;
-    size_t i;
+    char shown[CLI_SHOWN_BYTES];
 
     print_paths(fsck);
-    cli_findings_print(session, fsck->findings);
-    json_array_foreach(fsck->misplaced, i, entry)
-    {
-        char path[CLI_SHOWN_BYTES];
-
-        (void)printf("MISPLACED  %s\n", cli_shown(json_string_value(entry), path));
-    }
-    json_array_foreach(fsck->low, i, entry)
-    {
-        char path[CLI_SHOWN_BYTES];
-
-        (void)printf("LOW_REPLICATION  %s\n", cli_shown(json_string_value(entry), path));
-    }
-    if (json_array_size(fsck->low) > 0)
+    cli_findings_print(session, &fsck->findings);
+    for (size_t i = 0; i < fsck->misplaced.count; i++)
+        (void)printf("MISPLACED  %s\n", cli_shown(fsck->misplaced.at[i]->path.at, shown));
+    for (size_t i = 0; i < fsck->low.count; i++)
+        (void)printf("LOW_REPLICATION  %s\n", cli_shown(fsck->low.at[i]->path.at, shown));
+    if (fsck->low.count > 0)
         (void)printf("LOW_REPLICATION: stored with fewer replicas than the cluster's setting; run dfs replication "
                      "raise.\n");
-    if (json_array_size(fsck->misplaced) > 0)
+    if (fsck->misplaced.count > 0)
         (void)printf("MISPLACED: replicas of %zu intact file%s share a host or zone, although other hosts or zones "
                      "are\n"
                      "available. The replicas are moved in the background; dfs status shows the progress.\n",
-                     json_array_size(fsck->misplaced), cli_plural(json_array_size(fsck->misplaced)));
+                     fsck->misplaced.count, cli_plural(fsck->misplaced.count));
     if (fsck->has_under && fsck->missing > 0)
         (void)printf("BLOCK_MISSING: replicas or shards are missing; start the data servers that are down, and see dfs "
                      "explain PATH.\n");
@@ -185,19 +184,22 @@ static void print_fsck(struct cli_session *session, const struct fsck *fsck)
 static enum dfs_status check_prefix(struct cli_session *session, const char *prefix, struct fsck *fsck,
                                     struct cli_progress *progress)
 {
+    CLI_OWNED struct dfs_m_fsck_page *page = nullptr;
+    struct dfs_m_fsck ask = {.prefix = dfs_text_of(prefix), .after = dfs_text_of("")};
     char what[DFS_PATH_BYTES_MAX + 16];
-    enum dfs_status rc;
 
     (void)snprintf(what, sizeof what, "FSCK %s", prefix);
-    fsck->after[0] = '\0';
-    do {
-        const struct dfs_m_fsck ask = {.prefix = dfs_text_of(prefix), .after = dfs_text_of(fsck->after)};
+    for (;;) {
+        const enum dfs_status status = cli_call_fsck(session, what, &ask, &page);
 
-        fsck->more = false;
-        rc = cli_session_do(session, what, DFS_CLIENT_FSCK, &ask, take_fsck, fsck);
+        if (status != DFS_OK)
+            return status;
+        add_page(fsck, page);
         cli_progress_count(progress, "files checked", fsck->files, DFS_SIZE_UNKNOWN);
-    } while (rc == DFS_OK && fsck->more && session->interrupts == 0);
-    return rc;
+        if (page->more == 0 || page->paths_count == 0 || session->interrupts > 0)
+            return DFS_OK;
+        ask.after = page->paths[page->paths_count - 1].path;
+    }
 }
 
 static void take_is_past(void *ctx, const struct dfs_client_result *result)
@@ -229,80 +231,41 @@ static enum dfs_status check_snapshot(struct cli_session *session, const struct 
 static enum dfs_status check_snapshots(struct cli_session *session, struct fsck *fsck, struct cli_progress *progress)
 {
     struct tree_snapshots snapshots;
-    enum dfs_status worst = tree_snapshots(&(struct remote){session, NULL}, NULL, &snapshots) == DFS_OK
-                                ? DFS_OK
-                                : fault_report("SNAPSHOTS", "/");
+    enum dfs_status worst = DFS_OK;
 
-    for (size_t i = 0;
-         session->interrupts == 0 && (worst == DFS_OK || session->reported_at == 0) && i < snapshots.count; i++) {
-        const enum dfs_status rc = check_snapshot(session, &snapshots.at[i], fsck, progress);
-
-        worst = cli_worse(worst, rc);
+    if (tree_snapshots(&(struct remote){session, nullptr}, nullptr, &snapshots) != DFS_OK)
+        worst = fault_report("SNAPSHOTS", "/");
+    for (size_t i = 0; i < snapshots.count && session->interrupts == 0; i++) {
+        if (worst != DFS_OK && session->reported_at != 0)
+            break;
+        worst = cli_worse(worst, check_snapshot(session, &snapshots.at[i], fsck, progress));
     }
     tree_snapshots_close(&snapshots);
     return worst;
-}
-
-enum { FSCK_SNAPSHOTS, FSCK_DEEP, FSCK_RESOLVE, FSCK_KEEP, FSCK_MUST_EXIST };
-
-/* Returns an exit code, or -1 to continue. */
-static enum dfs_status take_options(struct cli *cli, struct fsck *fsck, int argc, char **argv)
-{
-    static const struct dfs_option list[] = {
-        [FSCK_SNAPSHOTS] = {"snapshots", 0, NULL, "also check every file of every snapshot"},
-        [FSCK_DEEP] = {"deep", 0, NULL, "read and compare all replicas; without it, only known damage is reported"},
-        [FSCK_RESOLVE] = {"resolve", 0, NULL, "where replicas differ, reject those that cannot be decrypted"},
-        [FSCK_KEEP] = {"keep", 0, "SERVER", "with --resolve: replace the replicas that differ from this data server's"},
-        [FSCK_MUST_EXIST] = CLI_OPTION_MUST_EXIST,
-        CLI_OPTIONS};
-    int at;
-    enum dfs_status rc;
-
-    cli_options_init(cli, "fsck", list, sizeof list / sizeof list[0]);
-    while ((at = cli_options_next(cli, argc, argv)) >= 0) {
-        fsck->with_snapshots |= at == FSCK_SNAPSHOTS;
-        fsck->is_deep |= at == FSCK_DEEP;
-        fsck->resolves |= at == FSCK_RESOLVE;
-        fsck->must_exist |= at == FSCK_MUST_EXIST;
-        if (at == FSCK_KEEP)
-            fsck->keep = cli->options.value;
-    }
-    if (at == DFS_OPTIONS_BAD)
-        return DFS_BAD_USAGE;
-    if (fsck->keep != NULL && !fsck->resolves)
-        return cli_bad_usage(cli, "--keep requires --resolve");
-    rc = cli_check_arguments(cli, fsck->keep != NULL, 1, "argument PREFIX");
-    if (rc != DFS_OK)
-        return rc;
-    if (cli->operands_count == 1)
-        fsck->prefix = cli_path(cli->operands[0]);
-    if (fsck->with_snapshots && fsck->prefix[0] != '\0')
-        return cli_bad_usage(cli, "--snapshots takes no PREFIX; for one snapshot, name DIR/.snapshots/NAME");
-    return DFS_OK;
 }
 
 /* Replaces the disputes among the findings with the present ones, which include those of old versions. */
 static enum dfs_status list_disputes(struct cli_session *session, struct fsck *fsck)
 {
     const struct dfs_m_findings request = {.prefix = dfs_text_of(fsck->prefix)};
-    json_t *earlier = fsck->findings;
 
     if (fsck->is_deep && !fsck->resolves)
         return DFS_OK;
-    fsck->findings = json_array();
-    const enum dfs_status status = cli_findings_read(session, request, fsck->findings);
+    CLI_SCOPED(cli_findings) earlier = fsck->findings;
 
-    for (size_t i = 0; i < json_array_size(earlier); i++) {
-        if (!cli_finding_differs(json_array_get(earlier, i)))
-            (void)json_array_append(fsck->findings, json_array_get(earlier, i));
+    fsck->findings = (struct cli_findings){};
+    if (cli_findings_read(session, request, &fsck->findings) != DFS_OK)
+        return fault_report("FSCK", fsck->prefix);
+    for (size_t i = 0; i < earlier.count; i++) {
+        if (earlier.at[i]->is_disputed == 0)
+            cli_findings_add(&fsck->findings, earlier.at[i], 1);
     }
-    json_decref(earlier);
-    return status == DFS_OK ? DFS_OK : fault_report("FSCK", fsck->prefix);
+    return DFS_OK;
 }
 
 static bool has_problem(const struct fsck *fsck)
 {
-    return fsck->under + fsck->missing + fsck->corrupt > 0 || json_array_size(fsck->findings) > 0 ||
+    return fsck->under + fsck->missing + fsck->corrupt > 0 || fsck->findings.count > 0 ||
            fsck->deep.corrupt + fsck->deep.unverified + fsck->deep.differing > 0;
 }
 
@@ -311,57 +274,52 @@ static enum dfs_status check_and_report(struct cli_session *session, struct fsck
     struct cli_progress progress;
 
     cli_progress_begin(&progress, true);
-    enum dfs_status rc = check_prefix(session, fsck->prefix, fsck, &progress);
-    const enum dfs_status unchecked = rc == DFS_OK && fsck->with_snapshots && session->interrupts == 0
-                                          ? check_snapshots(session, fsck, &progress)
-                                          : DFS_OK;
+    enum dfs_status status = check_prefix(session, fsck->prefix, fsck, &progress);
+    enum dfs_status unchecked = DFS_OK;
 
+    if (status == DFS_OK && fsck->with_snapshots && session->interrupts == 0)
+        unchecked = check_snapshots(session, fsck, &progress);
     cli_progress_end(&progress);
-    if (rc == DFS_OK && session->interrupts > 0)
+    if (status == DFS_OK && session->interrupts > 0)
         return cli_fail(what, DFS_ABORTED, dfs_status_words(DFS_ABORTED));
-    if (rc == DFS_OK && fsck->files == 0)
-        rc = cli_session_unmatched(session, fsck->prefix, fsck->must_exist);
-    if (rc == DFS_OK)
-        rc = list_disputes(session, fsck);
-    if (rc == DFS_OK)
-        rc = cli_list_low_files(session, what, fsck->prefix, fsck->low);
-    if (rc != DFS_OK)
-        return rc;
+    if (status == DFS_OK && fsck->files == 0)
+        status = cli_session_unmatched(session, fsck->prefix, fsck->must_exist);
+    if (status == DFS_OK)
+        status = list_disputes(session, fsck);
+    if (status == DFS_OK)
+        status = cli_list_low_files(session, what, fsck->prefix, &fsck->low);
+    if (status != DFS_OK)
+        return status;
     if (as_json)
         cli_print_json(fsck_json(fsck));
     else
         print_fsck(session, fsck);
-    return unchecked != DFS_OK ? unchecked : cli_answer(!has_problem(fsck));
+    return cli_worse(unchecked, cli_answer(!has_problem(fsck)));
 }
 
-enum dfs_status cli_fsck(int argc, char **argv)
+static enum dfs_status check(struct cli *cli, struct fsck *fsck)
 {
-    struct fsck fsck = {.prefix = ""};
-    struct cli_session session;
-    struct cli cli;
     char what[DFS_PATH_BYTES_MAX + 16];
-    enum dfs_status rc = take_options(&cli, &fsck, argc, argv);
 
-    if (rc != DFS_OK)
-        return rc;
-    (void)snprintf(what, sizeof what, "FSCK %s", fsck.prefix);
-    rc = cli_session_open(&session, &cli, true, what);
-    if (rc != DFS_OK)
-        return rc;
-    fsck.paths = json_array();
-    fsck.misplaced = json_array();
-    fsck.low = json_array();
-    fsck.findings = json_array();
-    if (fsck.is_deep)
-        rc = cli_deep_check(&session, fsck.prefix, &fsck.deep, fsck.findings);
-    if (rc == DFS_OK && fsck.resolves)
-        rc = cli_resolve(&session, fsck.prefix, fsck.keep, &fsck.resolved);
-    if (rc == DFS_OK)
-        rc = check_and_report(&session, &fsck, what, cli.json);
-    json_decref(fsck.paths);
-    json_decref(fsck.misplaced);
-    json_decref(fsck.low);
-    json_decref(fsck.findings);
-    cli_session_close(&session);
-    return rc;
+    fsck->prefix = "";
+    if (cli->operands_count > 0)
+        fsck->prefix = cli_path(cli->operands[0]);
+    if (fsck->keep != nullptr && !fsck->resolves)
+        return cli_bad_usage(cli, "--keep requires --resolve");
+    if (fsck->keep != nullptr && cli->operands_count == 0)
+        return cli_refuse_missing(cli, "argument PREFIX");
+    if (fsck->with_snapshots && fsck->prefix[0] != '\0')
+        return cli_bad_usage(cli, "--snapshots takes no PREFIX; for one snapshot, name DIR/.snapshots/NAME");
+    (void)snprintf(what, sizeof what, "FSCK %s", fsck->prefix);
+    enum dfs_status status = cli_connect(cli, what);
+
+    if (status == DFS_OK && fsck->is_deep)
+        status = cli_deep_check(&cli->session, fsck->prefix, &fsck->deep, &fsck->findings);
+    if (status == DFS_OK && fsck->resolves)
+        status = cli_resolve(&cli->session, fsck->prefix, fsck->keep, &fsck->resolved);
+    if (status == DFS_OK)
+        status = check_and_report(&cli->session, fsck, what, cli->json);
+    return status;
 }
+
+CLI_COMMAND_WITH(fsck, check, fsck, options, .optional = 1, .close = close_fsck);

@@ -9,12 +9,18 @@
 #define POLL_MS 100
 #define FILES_PER_PAUSE_S 100000
 
-enum { OPTION_RECURSIVE, OPTION_WAIT };
-static const struct dfs_option options[] = {
-    [OPTION_RECURSIVE] = {"recursive", 'r', NULL, "change all files below a directory"},
-    [OPTION_WAIT] = {"wait", 0, NULL, "wait until all replicas have been added or deleted"},
-    CLI_OPTIONS,
+struct replication {
+    bool is_recursive;
+    bool waits;
 };
+
+#define OPTION_WAIT CLI_FLAG(replication, waits, "wait", 0, "wait until all replicas have been added or deleted")
+
+static const struct cli_option options[] = {
+    CLI_FLAG(replication, is_recursive, "recursive", 'r', "change all files below a directory"),
+    OPTION_WAIT,
+};
+static const struct cli_option raise_options[] = {OPTION_WAIT};
 
 /* The sums of one pass over the files. */
 struct totals {
@@ -30,17 +36,12 @@ struct totals {
     uint64_t shared_blocks;
     uint64_t cluster_low;
     unsigned setting;
-    json_t *low_paths; /* NULL: not wanted */
+    struct cli_fsck_paths *low_paths; /* nullptr: not wanted */
     char after[DFS_PATH_BYTES_MAX + 1];
 };
 
-static void take_page(void *ctx, const struct dfs_client_result *result)
+static void add_page(struct totals *totals, const struct dfs_m_replication_page *page)
 {
-    const struct dfs_m_replication_page *page = result->message;
-    struct totals *totals = ctx;
-
-    if (result->status != DFS_OK || result->number != DFS_MSG_REPLICATION_PAGE)
-        return;
     totals->files += page->files;
     totals->changed += page->changed;
     totals->low += page->low_count;
@@ -54,8 +55,8 @@ static void take_page(void *ctx, const struct dfs_client_result *result)
     totals->setting = page->setting;
     for (uint32_t i = 0; i < page->files_with_count; i++)
         totals->files_with[i] += page->files_with[i].value;
-    for (uint32_t i = 0; totals->low_paths != NULL && i < page->low_count; i++)
-        (void)json_array_append_new(totals->low_paths, cli_json_text(&page->low[i].path));
+    if (totals->low_paths != nullptr)
+        cli_fsck_paths_add(totals->low_paths, page->low, page->low_count);
     (void)snprintf(totals->after, sizeof totals->after, "%.*s", (int)page->last.count,
                    page->last.count > 0 ? page->last.at : "");
 }
@@ -63,46 +64,60 @@ static void take_page(void *ctx, const struct dfs_client_result *result)
 static enum dfs_status ask_page(struct cli_session *session, const char *what, struct dfs_m_replication ask,
                                 struct totals *totals)
 {
+    CLI_OWNED struct dfs_m_replication_page *page = nullptr;
+
     ask.after = dfs_text_of(totals->after);
-    return cli_session_do(session, what, DFS_CLIENT_REPLICATION, &ask, take_page, totals);
+    const enum dfs_status status = cli_call_replication(session, what, &ask, &page);
+
+    if (status == DFS_OK)
+        add_page(totals, page);
+    return status;
 }
 
 static enum dfs_status pass(struct cli_session *session, const char *what, struct dfs_m_replication ask,
                             bool shows_progress, struct totals *ret_totals)
 {
     struct cli_progress progress;
-    enum dfs_status rc;
+    enum dfs_status status;
 
     *ret_totals = (struct totals){.files = 0};
     cli_progress_begin(&progress, shows_progress);
     do {
-        rc = ask_page(session, what, ask, ret_totals);
+        status = ask_page(session, what, ask, ret_totals);
         cli_progress_count(&progress, "files", ret_totals->files, DFS_SIZE_UNKNOWN);
-    } while (rc == DFS_OK && ret_totals->after[0] != '\0' && session->interrupts == 0);
+    } while (status == DFS_OK && ret_totals->after[0] != '\0' && session->interrupts == 0);
     cli_progress_end(&progress);
-    if (rc == DFS_OK && ret_totals->after[0] != '\0')
+    if (status == DFS_OK && ret_totals->after[0] != '\0')
         return cli_fail(what, DFS_ABORTED, "interrupted before the last file; run the command again");
-    return rc;
+    return status;
 }
 
-enum dfs_status cli_list_low_files(struct cli_session *session, const char *what, const char *prefix, json_t *paths)
+static void take_first_page(void *ctx, const struct dfs_client_result *result)
+{
+    if (result->status == DFS_OK && result->number == DFS_MSG_REPLICATION_PAGE)
+        add_page(ctx, result->message);
+}
+
+enum dfs_status cli_list_low_files(struct cli_session *session, const char *what, const char *prefix,
+                                   struct cli_fsck_paths *paths)
 {
     const struct dfs_m_replication ask = {.path = dfs_text_of(prefix), .is_recursive = 1};
     struct totals totals = {.low_paths = paths};
     struct cli_job job = {.is_done = false};
-    enum dfs_status rc = DFS_OK;
 
-    cli_session_start(session, &job, DFS_CLIENT_REPLICATION, &ask, take_page, &totals);
+    /* A prefix need not exist, and cli_call_replication would print that. */
+    cli_session_start(session, &job, DFS_CLIENT_REPLICATION, &ask, take_first_page, &totals);
     cli_session_wait(session, &job);
     if (job.result.fault.status == DFS_NOT_FOUND)
         return DFS_OK;
-    rc = cli_session_end(session, &job, what);
+    enum dfs_status status = cli_session_end(session, &job, what);
+
     /* Most clusters have none, which the first page shows to a client that may read everything. */
     if (totals.cluster_low == 0 && prefix[0] == '\0')
-        return rc;
-    while (rc == DFS_OK && totals.after[0] != '\0' && totals.after[0] != '/' && session->interrupts == 0)
-        rc = ask_page(session, what, ask, &totals);
-    return rc;
+        return status;
+    while (status == DFS_OK && totals.after[0] != '\0' && totals.after[0] != '/' && session->interrupts == 0)
+        status = ask_page(session, what, ask, &totals);
+    return status;
 }
 
 static uint64_t pending_blocks(const struct totals *totals)
@@ -117,26 +132,26 @@ static enum dfs_status wait_until_done(struct cli_session *session, const char *
     const uint64_t changed = totals->changed;
     const uint64_t old_changed = totals->old_changed;
     struct cli_progress progress;
-    enum dfs_status rc = DFS_OK;
+    enum dfs_status status = DFS_OK;
 
     ask.action = DFS_REPLICATION_ASK;
     ask.replicas = 0;
     cli_progress_begin(&progress, true);
-    while (rc == DFS_OK && pending_blocks(totals) > 0 && session->interrupts == 0) {
+    while (status == DFS_OK && pending_blocks(totals) > 0 && session->interrupts == 0) {
         cli_progress_count(&progress, "blocks", totals->blocks - pending_blocks(totals), totals->blocks);
         const dfs_time_ns until = dfs_real_mono() + (1 + totals->files / FILES_PER_PAUSE_S) * DFS_SECONDS;
 
         while (dfs_real_mono() < until && session->interrupts == 0)
             cli_session_poll(session, POLL_MS);
         if (session->interrupts == 0)
-            rc = pass(session, what, ask, false, totals);
+            status = pass(session, what, ask, false, totals);
     }
     cli_progress_end(&progress);
     totals->changed = changed;
     totals->old_changed = old_changed;
-    if (rc == DFS_OK && pending_blocks(totals) > 0)
+    if (status == DFS_OK && pending_blocks(totals) > 0)
         return cli_fail(what, DFS_ABORTED, "stopped waiting; the replicas still change in the background");
-    return rc;
+    return status;
 }
 
 static json_t *totals_json(const struct totals *totals)
@@ -188,72 +203,57 @@ static void print_totals(const struct totals *totals, bool has_changed)
                      (unsigned long long)totals->old_low);
 }
 
-/* Returns -1, or the exit code. */
-static enum dfs_status read_arguments(const struct cli *cli, struct dfs_m_replication *ask,
-                                      char ret_path[DFS_PATH_BYTES_MAX + 1])
+/* The operand at `path_at`, if there is one, is the path. */
+static enum dfs_status run(struct cli *cli, struct dfs_m_replication ask, int path_at, bool waits)
 {
-    const int count = cli->operands_count;
-    int first = 0;
-    enum dfs_status rc;
-
-    if (cli_is(cli, "set")) {
-        rc = cli_check_arguments(cli, 3, 3, "arguments N and PATH (/ for the whole cluster)");
-        if (rc != DFS_OK)
-            return rc;
-        const char *number = cli->operands[1];
-
-        if (number[0] < '1' || number[0] > '0' + DFS_REPLICAS_MAX || number[1] != '\0')
-            return cli_bad_usage(cli, "invalid number of replicas \"%s\"; it must be from 1 to %d",
-                                 dfs_quote_text(number).text, DFS_REPLICAS_MAX);
-        ask->action = DFS_REPLICATION_SET;
-        ask->replicas = (uint8_t)(number[0] - '0');
-        first = 2;
-    } else {
-        ask->action = cli_is(cli, "raise") ? DFS_REPLICATION_RAISE : DFS_REPLICATION_ASK;
-        ask->is_recursive = 1;
-        first = ask->action == DFS_REPLICATION_RAISE;
-        rc = cli_check_arguments(cli, 0, first + 1, "argument PATH");
-        if (rc != DFS_OK)
-            return rc;
-    }
-    rc = cli_take_folder(cli, count > first ? cli->operands[first] : "/", ret_path);
-    ask->path = dfs_text_of(ret_path);
-    return rc;
-}
-
-enum dfs_status cli_replication(int argc, char **argv)
-{
-    struct dfs_m_replication ask = {.action = DFS_REPLICATION_ASK};
     char path[DFS_PATH_BYTES_MAX + 1] = "";
     char what[DFS_PATH_BYTES_MAX + 16];
-    struct cli_session session;
-    struct cli cli;
     struct totals totals;
-    bool waits = false;
-    int at;
+    enum dfs_status status = DFS_OK;
 
-    cli_options_init(&cli, "replication", options, sizeof options / sizeof options[0]);
-    while ((at = cli_options_next(&cli, argc, argv)) >= 0) {
-        waits |= at == OPTION_WAIT;
-        ask.is_recursive |= at == OPTION_RECURSIVE;
-    }
-    enum dfs_status rc = at == DFS_OPTIONS_BAD ? DFS_BAD_USAGE : read_arguments(&cli, &ask, path);
-
-    if (rc != DFS_OK)
-        return rc;
+    if (cli->operands_count > path_at)
+        status = cli_take_folder(cli, cli->operands[path_at], path);
+    ask.path = dfs_text_of(path);
     (void)snprintf(what, sizeof what, "replication %s", path[0] != '\0' ? path : "/");
-    rc = cli_session_open(&session, &cli, true, what);
-    if (rc != DFS_OK)
-        return rc;
-    rc = pass(&session, what, ask, true, &totals);
-    if (rc == DFS_OK && ask.replicas == 1)
+    if (status == DFS_OK)
+        status = cli_connect(cli, what);
+    if (status == DFS_OK)
+        status = pass(&cli->session, what, ask, true, &totals);
+    if (status == DFS_OK && ask.replicas == 1)
         (void)fputs("dfs: replication: warning: with one replica, the failure of one disk loses these files\n", stderr);
-    if (rc == DFS_OK && waits)
-        rc = wait_until_done(&session, what, ask, &totals);
-    if (rc == DFS_OK && cli.json)
+    if (status == DFS_OK && waits)
+        status = wait_until_done(&cli->session, what, ask, &totals);
+    if (status == DFS_OK && cli->json)
         cli_print_json(totals_json(&totals));
-    else if (rc == DFS_OK)
+    else if (status == DFS_OK)
         print_totals(&totals, ask.action != DFS_REPLICATION_ASK);
-    cli_session_close(&session);
-    return rc;
+    return status;
 }
+
+static enum dfs_status show(struct cli *cli, const struct replication *given)
+{
+    return run(cli, (struct dfs_m_replication){.action = DFS_REPLICATION_ASK, .is_recursive = true}, 0, given->waits);
+}
+
+static enum dfs_status raise_low(struct cli *cli, const struct replication *given)
+{
+    return run(cli, (struct dfs_m_replication){.action = DFS_REPLICATION_RAISE, .is_recursive = true}, 0, given->waits);
+}
+
+static enum dfs_status set(struct cli *cli, const struct replication *given)
+{
+    const char *number = cli->operands[0];
+    const struct dfs_m_replication ask = {
+        .action = DFS_REPLICATION_SET, .replicas = (uint8_t)(number[0] - '0'), .is_recursive = given->is_recursive};
+
+    if (ask.replicas < 1 || ask.replicas > DFS_REPLICAS_MAX || number[1] != '\0')
+        return cli_bad_usage(cli, "invalid number of replicas \"%s\"; it must be from 1 to %d",
+                             dfs_quote_text(number).text, DFS_REPLICAS_MAX);
+    return run(cli, ask, 1, given->waits);
+}
+
+CLI_COMMAND_WITH(replication, show, replication, options, .optional = 1);
+CLI_COMMAND_WITH(replication_raise, raise_low, replication, raise_options, .optional = 1);
+CLI_COMMAND_WITH(replication_set, set, replication, options,
+                 .required = {"arguments N and PATH (/ for the whole cluster)",
+                              "argument PATH (/ for the whole cluster)"});

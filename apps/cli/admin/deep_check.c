@@ -62,7 +62,7 @@ static enum dfs_status complete(struct deep *deep, enum dfs_deep_action action)
     return status;
 }
 
-static enum dfs_status attempt(struct deep *deep, json_t *findings)
+static enum dfs_status attempt(struct deep *deep, struct cli_findings *findings)
 {
     if (RAND_bytes(deep->request.check.bytes, sizeof deep->request.check.bytes) != 1)
         return fault_set(DFS_INTERNAL, "no random numbers are available");
@@ -78,7 +78,7 @@ static enum dfs_status attempt(struct deep *deep, json_t *findings)
 }
 
 enum dfs_status cli_deep_check(struct cli_session *session, const char *prefix, struct dfs_m_deep_checked *ret_figures,
-                               json_t *findings)
+                               struct cli_findings *findings)
 {
     struct deep deep = {.remote = {session, NULL}, .request.prefix = dfs_text_of(prefix), .logged_at = dfs_real_mono()};
     enum dfs_status status = attempt(&deep, findings);

@@ -4,19 +4,16 @@
 #include "apps/cli/sync/remote.h"
 
 #include <stdio.h>
-#include <string.h>
-
-#define DIFFER "REPLICAS_DIFFER"
 
 struct reading {
     struct dfs_m_findings request;
-    json_t *findings;
+    struct cli_findings *findings;
 };
 
 static const char *kind_of(const struct dfs_w_finding *finding)
 {
     if (finding->is_disputed != 0)
-        return DIFFER;
+        return CLI_REPLICAS_DIFFER;
     for (uint32_t i = 0; i < finding->holders_count; i++) {
         if (finding->holders[i].status == DFS_BLOCK_CORRUPT || finding->holders[i].status == DFS_BLOCK_MISSING)
             return "DAMAGED";
@@ -37,7 +34,16 @@ static json_t *finding_json(const struct dfs_w_finding *finding)
                      cli_json_number(finding->version), "current", !finding->is_old, "offset",
                      cli_json_number(finding->offset), "length", cli_json_number(finding->length_bytes), "sealed",
                      finding->is_sealed, "replicas", replicas, "refusal",
-                     finding->kept != DFS_OK ? dfs_status_name((enum dfs_status)finding->kept) : NULL);
+                     finding->kept != DFS_OK ? dfs_status_name((enum dfs_status)finding->kept) : nullptr);
+}
+
+json_t *cli_findings_json(const struct cli_findings *findings)
+{
+    json_t *array = json_array();
+
+    for (size_t i = 0; i < findings->count; i++)
+        (void)json_array_append_new(array, finding_json(findings->at[i]));
+    return array;
 }
 
 static void take_page(void *ctx, const struct dfs_client_result *result)
@@ -46,87 +52,85 @@ static void take_page(void *ctx, const struct dfs_client_result *result)
     struct reading *reading = ctx;
 
     if (page->epoch != reading->request.epoch)
-        (void)json_array_clear(reading->findings);
+        cli_findings_close(reading->findings);
     reading->request.epoch = page->epoch;
     reading->request.next = page->next;
-    for (uint32_t i = 0; i < page->findings_count; i++)
-        (void)json_array_append_new(reading->findings, finding_json(&page->findings[i]));
+    cli_findings_add(reading->findings, page->findings, page->findings_count);
 }
 
-enum dfs_status cli_findings_read(struct cli_session *session, struct dfs_m_findings request, json_t *findings)
+enum dfs_status cli_findings_read(struct cli_session *session, struct dfs_m_findings request,
+                                  struct cli_findings *findings)
 {
     struct reading reading = {request, findings};
     enum dfs_status status;
 
     do {
-        status = session->interrupts > 0 ? fault_set(DFS_ABORTED, "cancelled")
-                                         : remote_call(&(struct remote){session, NULL}, DFS_CLIENT_FINDINGS,
-                                                       &reading.request, take_page, &reading);
+        if (session->interrupts > 0)
+            return fault_set(DFS_ABORTED, "cancelled");
+        status =
+            remote_call(&(struct remote){session, nullptr}, DFS_CLIENT_FINDINGS, &reading.request, take_page, &reading);
     } while (status == DFS_OK && reading.request.next != 0);
     return status;
 }
 
-bool cli_finding_differs(json_t *finding)
-{
-    return strcmp(cli_text_of(finding, "status"), DIFFER) == 0;
-}
-
-/* Prints the replicas of a group after `separator`. false: there are none. */
-static bool print_group(json_t *labels, json_t *replicas, uint64_t group, const char *separator)
+/* Prints the replicas of a group after `separator`. Returns false if there are none. */
+static bool print_group(const struct cli_servers *servers, const struct dfs_w_finding *finding, unsigned group,
+                        const char *separator)
 {
     bool has_any = false;
 
-    for (size_t i = 0; i < json_array_size(replicas); i++) {
-        json_t *replica = json_array_get(replicas, i);
+    for (uint32_t i = 0; i < finding->holders_count; i++) {
+        const struct dfs_w_holder *holder = &finding->holders[i];
 
-        if (cli_number_of(replica, "group") != group)
+        if (holder->group != group)
             continue;
-        (void)printf("%s%s", has_any ? ", " : separator, cli_server_label(labels, cli_text_of(replica, "node")));
-        if (strcmp(cli_text_of(replica, "status"), "OK") != 0)
-            (void)printf(" (%s)", cli_text_of(replica, "status"));
+        (void)printf("%s%s", separator, cli_label_of(servers, &holder->node).text);
+        if (holder->status != DFS_OK)
+            (void)printf(" (%s)", dfs_status_name((enum dfs_status)holder->status));
+        separator = ", ";
         has_any = true;
     }
     return has_any;
 }
 
 /* REPLICAS_DIFFER  a/b  bytes 0-19999: d1, d3 vs. d2 */
-static void print_finding(json_t *labels, json_t *finding)
+static void print_finding(const struct cli_servers *servers, const struct dfs_w_finding *finding)
 {
-    const unsigned long long offset = cli_number_of(finding, "offset");
-    const unsigned long long length = cli_number_of(finding, "length");
-    json_t *replicas = json_object_get(finding, "replicas");
+    const unsigned long long offset = finding->offset;
+    const char *before_ungrouped = ": ";
     char path[CLI_SHOWN_BYTES];
-    uint64_t group = 1;
 
-    (void)printf("%s  %s  ", cli_text_of(finding, "status"), cli_shown(cli_text_of(finding, "path"), path));
-    if (json_is_false(json_object_get(finding, "current")))
-        (void)printf("old version %llu, ", (unsigned long long)cli_number_of(finding, "version"));
-    if (length > 0)
-        (void)printf("bytes %llu-%llu", offset, offset + length - 1);
+    (void)printf("%s  %s  ", kind_of(finding), cli_shown(finding->path.at, path));
+    if (finding->is_old != 0)
+        (void)printf("old version %llu, ", (unsigned long long)finding->version);
+    if (finding->length_bytes > 0)
+        (void)printf("bytes %llu-%llu", offset, offset + finding->length_bytes - 1);
     else
         (void)printf("an unused block");
-    while (print_group(labels, replicas, group, group == 1 ? ": " : " vs. "))
-        group++;
-    (void)print_group(labels, replicas, 0, group == 1 ? ": " : "; ");
-    (void)printf("%s\n", json_array_size(replicas) == 0 ? ": no replica" : "");
+    if (print_group(servers, finding, 1, ": ")) {
+        for (unsigned group = 2; print_group(servers, finding, group, " vs. "); group++)
+            continue;
+        before_ungrouped = "; ";
+    }
+    (void)print_group(servers, finding, 0, before_ungrouped);
+    if (finding->holders_count == 0)
+        (void)printf(": no replica");
+    (void)printf("\n");
 }
 
-void cli_findings_print(struct cli_session *session, json_t *findings)
+void cli_findings_print(struct cli_session *session, const struct cli_findings *findings)
 {
-    if (json_array_size(findings) == 0)
+    if (findings->count == 0)
         return;
-    json_t *servers = cli_servers_names(session);
-    json_t *labels = cli_server_labels(servers);
+    CLI_SCOPED(cli_servers) servers = cli_servers_fetch_quietly(session);
     bool differs = false;
 
-    for (size_t i = 0; i < json_array_size(findings); i++) {
-        print_finding(labels, json_array_get(findings, i));
-        differs |= cli_finding_differs(json_array_get(findings, i));
+    for (size_t i = 0; i < findings->count; i++) {
+        print_finding(&servers, findings->at[i]);
+        differs |= findings->at[i]->is_disputed != 0;
     }
     if (differs)
-        (void)printf(DIFFER
+        (void)printf(CLI_REPLICAS_DIFFER
                      ": all replicas are kept, and the majority may be wrong. For client-encrypted files, run\n"
                      "dfs fsck --resolve PATH. Inspect others with dfs get --prefer SERVER, then add --keep SERVER.\n");
-    json_decref(labels);
-    json_decref(servers);
 }
