@@ -1,5 +1,5 @@
 /* dfs features: how far an upgrade has come, and which programs hold it back. */
-#include "apps/cli/admin/servers.h"
+#include "apps/cli/calls.h"
 #include "apps/common/address.h"
 #include "apps/common/status/versions.h"
 #include "apps/common/release.h"
@@ -33,49 +33,18 @@ static const struct feature {
 
 #define FEATURES_COUNT (sizeof features / sizeof features[0])
 
-struct report {
-    json_t *json;
-    uint32_t enabled; /* DFS_FEATURE_... */
-    uint32_t metadata_count;
+struct old_server {
+    char name[DFS_SERVER_NAME_BYTES_MAX + 1];
+    char address[DFS_ADDRESS_TEXT_BYTES]; /* "": it is the only server */
+    uint32_t release;
 };
 
-/* Reading ---------------------------------------------------------------------------------------------------------- */
-
-static json_t *clients_json(const struct dfs_w_old_client *clients, uint32_t count)
-{
-    json_t *array = json_array();
-
-    for (const struct dfs_w_old_client *client = clients; client != NULL && client < clients + count; client++) {
-        char address[DFS_HOST_TEXT_BYTES];
-        const char *port = strrchr(dfs_addr_text(&client->addr, address), ':');
-
-        (void)json_array_append_new(array, json_pack("{s:o, s:s#, s:o, s:o}", "account", cli_json_text(&client->user),
-                                                     "host", address, (int)(port - address), "protocol",
-                                                     cli_json_number(client->version), "seen_ms",
-                                                     cli_json_number(client->seen_ms)));
-    }
-    return array;
-}
-
-static void take_features(void *ctx, const struct dfs_client_result *result)
-{
-    const struct dfs_m_features_done *done = result->message;
-    struct report *report = ctx;
-
-    if (result->status != DFS_OK || result->number != DFS_MSG_FEATURES_DONE)
-        return;
-    json_t *states = json_object();
-
-    report->enabled = done->features;
-    for (size_t i = 0; i < FEATURES_COUNT; i++)
-        (void)json_object_set_new(states, features[i].name, json_boolean((done->features & features[i].bit) != 0));
-    (void)json_object_update_new(report->json, json_pack("{s:o, s:o, s:o, s:b, s:o, s:b}", "features", states,
-                                                         "since_ms", cli_json_number(done->since_ms), "old_clients",
-                                                         clients_json(done->clients, done->clients_count),
-                                                         "more_old_clients", done->more != 0, "mounts_without_acls",
-                                                         clients_json(done->mounts, done->mounts_count),
-                                                         "more_mounts_without_acls", done->more_mounts != 0));
-}
+/* What the leader's health says about the metadata servers. */
+struct metadata {
+    uint32_t count;
+    struct old_server old[DFS_METADATA_MAX];
+    uint32_t old_count;
+};
 
 /* A patch release adds no feature. A server whose release is unknown holds an upgrade back too. */
 static bool is_behind(uint32_t release)
@@ -83,182 +52,199 @@ static bool is_behind(uint32_t release)
     return release / DFS_RELEASE(0, 1, 0) < dfs_own_release() / DFS_RELEASE(0, 1, 0);
 }
 
-static void take_servers(void *ctx, const struct dfs_client_result *result)
+static enum dfs_status read_metadata(struct cli_session *session, struct metadata *metadata)
 {
-    const struct dfs_m_health_done *done = result->message;
-    struct report *report = ctx;
+    CLI_OWNED struct dfs_m_health_done *health = nullptr;
+    const enum dfs_status status = cli_call_health(session, WHAT, nullptr, &health);
 
-    if (result->status != DFS_OK || result->number != DFS_MSG_HEALTH_DONE)
-        return;
-    json_t *behind = json_array();
+    if (status != DFS_OK)
+        return status;
+    DFS_ASSERT(health->metadata_count <= DFS_METADATA_MAX);
+    metadata->count = health->metadata_count;
+    if (health->metadata_count == 0 && is_behind(health->release)) /* a single server lists none */
+        metadata->old[metadata->old_count++].release = health->release;
+    for (uint32_t i = 0; i < health->metadata_count; i++) {
+        struct old_server server = {.release = dfs_release_of_metadata(health, i)};
 
-    report->metadata_count = done->metadata_count;
-    if (done->metadata_count == 0 && is_behind(done->release)) /* a single server lists none */
-        (void)json_array_append_new(
-            behind, json_pack("{s:s, s:n, s:o}", "name", "", "address", "version", dfs_version_json(done->release)));
-    for (uint32_t i = 0; i < done->metadata_count; i++) {
-        const uint32_t release = dfs_release_at(done->metadata_releases, done->metadata_releases_count, i);
-        const struct dfs_text name = i < done->metadata_names_count ? done->metadata_names[i].words : dfs_text_of("");
-        char address[DFS_ADDRESS_TEXT_BYTES];
-
-        dfs_address_print(&done->metadata[i].addr, address);
-        if (is_behind(release))
-            (void)json_array_append_new(behind, json_pack("{s:o, s:s, s:o}", "name", cli_json_text(&name), "address",
-                                                          address, "version", dfs_version_json(release)));
+        if (i < health->metadata_names_count)
+            (void)snprintf(server.name, sizeof server.name, "%s", health->metadata_names[i].words.at);
+        dfs_address_print(&health->metadata[i].addr, server.address);
+        if (is_behind(server.release))
+            metadata->old[metadata->old_count++] = server;
     }
-    (void)json_object_set_new(report->json, "old_metadata_servers", behind);
+    return DFS_OK;
 }
 
-/* Enables these features, if any, and updates the report. Returns the exit code. */
-static enum dfs_status request(struct cli_session *session, uint32_t enable, struct report *report)
+static bool awaits_choice_of_stream(const struct dfs_m_features_done *done, const struct metadata *metadata)
 {
-    return cli_session_do(session, WHAT, DFS_CLIENT_FEATURES, &(struct dfs_m_features){.enable = enable}, take_features,
-                          report);
-}
-
-static bool awaits_choice_of_stream(const struct report *report)
-{
-    return report->metadata_count == 2 && (report->enabled & DFS_FEATURE_STREAM_PAIR) == 0;
+    return metadata->count == 2 && (done->features & DFS_FEATURE_STREAM_PAIR) == 0;
 }
 
 /* Printing --------------------------------------------------------------------------------------------------------- */
 
-static void print_servers(json_t *servers)
+static const char *host_of(const struct dfs_w_old_client *client, char ret_text[DFS_HOST_TEXT_BYTES])
 {
-    (void)printf("\nMetadata servers to upgrade:%s\n", json_array_size(servers) == 0 ? " none" : "");
-    for (size_t i = 0; i < json_array_size(servers); i++) {
-        json_t *server = json_array_get(servers, i);
-        const char *name = cli_text_of(server, "name");
-        const char *version = cli_text_of(server, "version");
+    (void)dfs_addr_text(&client->addr, ret_text);
+    *strrchr(ret_text, ':') = '\0';
+    return ret_text;
+}
 
-        if (json_is_null(json_object_get(server, "address")))
+static json_t *clients_json(const struct dfs_w_old_client *clients, uint32_t count)
+{
+    json_t *array = json_array();
+    char host[DFS_HOST_TEXT_BYTES];
+
+    for (const struct dfs_w_old_client *client = clients; client < clients + count; client++)
+        (void)json_array_append_new(array, json_pack("{s:o, s:s, s:i, s:o}", "account", cli_json_text(&client->user),
+                                                     "host", host_of(client, host), "protocol", client->version,
+                                                     "seen_ms", cli_json_number(client->seen_ms)));
+    return array;
+}
+
+static json_t *report_json(const struct dfs_m_features_done *done, const struct metadata *metadata)
+{
+    json_t *states = json_object();
+    json_t *servers = json_array();
+
+    for (size_t i = 0; i < FEATURES_COUNT; i++)
+        (void)json_object_set_new(states, features[i].name, json_boolean((done->features & features[i].bit) != 0));
+    for (const struct old_server *old = metadata->old; old < metadata->old + metadata->old_count; old++)
+        (void)json_array_append_new(servers, json_pack("{s:s, s:s?, s:o}", "name", old->name, "address",
+                                                       old->address[0] != '\0' ? old->address : nullptr, "version",
+                                                       dfs_version_json(old->release)));
+    return json_pack("{s:o, s:o, s:o, s:b, s:o, s:b, s:o}", "features", states, "since_ms",
+                     cli_json_number(done->since_ms), "old_clients", clients_json(done->clients, done->clients_count),
+                     "more_old_clients", done->more != 0, "mounts_without_acls",
+                     clients_json(done->mounts, done->mounts_count), "more_mounts_without_acls", done->more_mounts != 0,
+                     "old_metadata_servers", servers);
+}
+
+static void print_servers(const struct metadata *metadata)
+{
+    char version[DFS_RELEASE_TEXT_BYTES];
+
+    (void)printf("\nMetadata servers to upgrade:%s\n", metadata->old_count == 0 ? " none" : "");
+    for (const struct old_server *old = metadata->old; old < metadata->old + metadata->old_count; old++) {
+        if (old->address[0] == '\0')
             (void)printf("  the leader");
+        else if (old->name[0] == '\0')
+            (void)printf("  %s", old->address);
         else
-            (void)printf("  %s%s%s", dfs_quote_text(name).text, name[0] != '\0' ? " " : "",
-                         cli_text_of(server, "address"));
-        (void)printf(" runs %s\n", version[0] != '\0' ? version : "an unknown release");
+            (void)printf("  %s %s", dfs_quote_text(old->name).text, old->address);
+        if (old->release == DFS_RELEASE_UNKNOWN)
+            (void)printf(" runs an unknown release\n");
+        else
+            (void)printf(" runs %s\n", dfs_release_text(old->release, version));
     }
 }
 
-static void print_clients(const char *heading, json_t *clients, json_t *has_more)
+static void print_clients(const char *heading, const struct dfs_w_old_client *clients, uint32_t count, bool has_more)
 {
     char account[CLI_SHOWN_BYTES];
+    char host[DFS_HOST_TEXT_BYTES];
     char when[CLI_TIME_BYTES];
 
-    if (json_array_size(clients) == 0)
+    if (count == 0)
         return;
     (void)printf("\n%s:\n%-16s  %-20s  %-8s  %s\n", heading, "ACCOUNT", "HOST", "PROTOCOL", "LAST SEEN");
-    for (size_t i = 0; i < json_array_size(clients); i++) {
-        json_t *client = json_array_get(clients, i);
-
-        (void)printf("%-16s  %-20s  %-8llu  %s\n", cli_shown(cli_text_of(client, "account"), account),
-                     cli_text_of(client, "host"), (unsigned long long)cli_number_of(client, "protocol"),
-                     cli_time(cli_number_of(client, "seen_ms"), when));
-    }
-    if (json_is_true(has_more))
+    for (const struct dfs_w_old_client *client = clients; client < clients + count; client++)
+        (void)printf("%-16s  %-20s  %-8u  %s\n", cli_shown(client->user.at, account), host_of(client, host),
+                     client->version, cli_time(client->seen_ms, when));
+    if (has_more)
         (void)printf("Only the most recent clients are listed.\n");
 }
 
-static void print_report(const struct report *report)
+static void print_report(const struct dfs_m_features_done *done, const struct metadata *metadata)
 {
-    json_t *json = report->json;
     char when[CLI_TIME_BYTES];
 
     for (const struct feature *feature = features; feature < features + FEATURES_COUNT; feature++) {
-        if ((report->enabled & feature->bit) != 0)
+        if ((done->features & feature->bit) != 0)
             (void)printf("%s: enabled (%s)\n", feature->name, feature->purpose);
         else
             (void)printf("%s: disabled (%s); %s\n", feature->name, feature->purpose, feature->begins);
     }
-    if (awaits_choice_of_stream(report))
+    if (awaits_choice_of_stream(done, metadata))
         (void)printf("\nWith two metadata servers, the stream begins only after: dfs features enable stream --yes\n");
-    print_servers(json_object_get(json, "old_metadata_servers"));
-    print_clients("Clients to upgrade", json_object_get(json, "old_clients"),
-                  json_object_get(json, "more_old_clients"));
+    print_servers(metadata);
+    print_clients("Clients to upgrade", done->clients, done->clients_count, done->more != 0);
     print_clients("Mounts to upgrade and remount; they do not enforce ACLs, so they grant no access through one",
-                  json_object_get(json, "mounts_without_acls"), json_object_get(json, "more_mounts_without_acls"));
+                  done->mounts, done->mounts_count, done->more_mounts != 0);
     (void)printf("\nThe leader knows only the clients that were active since %s, when it took over.\n",
-                 cli_time(cli_number_of(json, "since_ms"), when));
+                 cli_time(done->since_ms, when));
 }
 
-/* The command ------------------------------------------------------------------------------------------------------ */
+/* The commands ----------------------------------------------------------------------------------------------------- */
+
+struct enable {
+    bool yes;
+};
+
+static const struct cli_option enable_options[] = {
+    CLI_FLAG(enable, yes, "yes", 0,
+             "stream the journal although there are only two metadata servers; this cannot be undone"),
+};
 
 /* The stream with two servers is the only choice. All other features begin by themselves. */
-static enum dfs_status enable(const struct cli *cli, struct cli_session *session, const struct feature *feature,
-                              bool yes, struct report *report)
+static enum dfs_status enable_feature(struct cli *cli, const struct feature *feature, bool yes,
+                                      const struct metadata *metadata, struct dfs_m_features_done **done)
 {
     struct dfs_why why;
 
-    if (feature->bit == DFS_FEATURE_STREAM && awaits_choice_of_stream(report)) {
+    if (feature->bit == DFS_FEATURE_STREAM && awaits_choice_of_stream(*done, metadata)) {
         if (yes)
-            return request(session, DFS_FEATURE_STREAM_PAIR, report);
+            return cli_call_features(&cli->session, WHAT, &(struct dfs_m_features){.enable = DFS_FEATURE_STREAM_PAIR},
+                                     done);
         return cli_bad_usage(cli, "nothing was changed, because the cluster has only two metadata servers: while one "
                                   "is down, the stream keeps new changes on a single disk. Add a third one, or accept "
                                   "that with --yes. This cannot be undone");
     }
-    if ((report->enabled & feature->bit) != 0)
+    if (((*done)->features & feature->bit) != 0)
         return DFS_OK;
     dfs_why_set(&why, "%s is not enabled yet; %s. To see which servers to upgrade, run: dfs features", feature->name,
                 feature->begins);
     return cli_fail(WHAT, DFS_REFUSED, why.text);
 }
 
-/* Returns -1, or the exit code. */
-static enum dfs_status find_feature(const struct cli *cli, const char *name, const struct feature **ret_feature)
+/* First enables the feature, unless it is nullptr. */
+static enum dfs_status report(struct cli *cli, const struct feature *feature, bool yes)
+{
+    CLI_OWNED struct dfs_m_features_done *done = nullptr;
+    struct metadata metadata = {};
+    enum dfs_status status = cli_connect(cli, WHAT);
+
+    if (status == DFS_OK)
+        status = cli_call_features(&cli->session, WHAT, &(struct dfs_m_features){}, &done);
+    if (status == DFS_OK)
+        status = read_metadata(&cli->session, &metadata);
+    if (status == DFS_OK && feature != nullptr)
+        status = enable_feature(cli, feature, yes, &metadata, &done);
+    if (status == DFS_OK && cli->json)
+        cli_print_json(report_json(done, &metadata));
+    else if (status == DFS_OK)
+        print_report(done, &metadata);
+    return status;
+}
+
+static enum dfs_status list(struct cli *cli)
+{
+    return report(cli, nullptr, false);
+}
+
+static enum dfs_status enable(struct cli *cli, const struct enable *given)
 {
     const char *names[FEATURES_COUNT];
 
+    if (cli->operands_count == 0)
+        return report(cli, &features[0], given->yes);
     for (size_t i = 0; i < FEATURES_COUNT; i++) {
         names[i] = features[i].name;
-        if (strcmp(name, names[i]) == 0) {
-            *ret_feature = &features[i];
-            return DFS_OK;
-        }
+        if (strcmp(cli->operands[0], names[i]) == 0)
+            return report(cli, &features[i], given->yes);
     }
-    return cli_bad_usage(cli, "unknown feature \"%s\"%s", dfs_quote_text(name).text,
-                         dfs_words_suggest(name, names, FEATURES_COUNT).text);
+    return cli_bad_usage(cli, "unknown feature \"%s\"%s", dfs_quote_text(cli->operands[0]).text,
+                         dfs_words_suggest(cli->operands[0], names, FEATURES_COUNT).text);
 }
 
-static const struct dfs_option features_list[] = {
-    {"yes", 0, NULL, "stream the journal although there are only two metadata servers; this cannot be undone"},
-    CLI_OPTIONS,
-};
-
-enum dfs_status cli_features(int argc, char **argv)
-{
-    const struct feature *feature = &features[0];
-    struct cli_session session;
-    struct cli cli;
-    bool yes = false;
-    int at;
-
-    cli_options_init(&cli, "features", features_list, sizeof features_list / sizeof features_list[0]);
-    while ((at = cli_options_next(&cli, argc, argv)) >= 0)
-        yes = true;
-    if (at == DFS_OPTIONS_BAD)
-        return DFS_BAD_USAGE;
-    const bool enables = cli_is(&cli, "enable");
-    enum dfs_status rc = cli_check_arguments(&cli, 0, enables ? 2 : 1, "enable");
-
-    if (rc == DFS_OK && cli.operands_count > 1)
-        rc = find_feature(&cli, cli.operands[1], &feature);
-    if (rc != DFS_OK)
-        return rc;
-    rc = cli_session_open(&session, &cli, true, WHAT);
-    if (rc != DFS_OK)
-        return rc;
-    struct report report = {.json = json_object()};
-
-    rc = request(&session, 0, &report);
-    if (rc == DFS_OK)
-        rc = cli_session_do(&session, WHAT, DFS_CLIENT_HEALTH, NULL, take_servers, &report);
-    if (rc == DFS_OK && enables)
-        rc = enable(&cli, &session, feature, yes, &report);
-    cli_session_close(&session);
-    if (rc == DFS_OK && cli.json)
-        cli_print_json(json_incref(report.json));
-    else if (rc == DFS_OK)
-        print_report(&report);
-    json_decref(report.json);
-    return rc;
-}
+CLI_COMMAND(features_ls, list);
+CLI_COMMAND_WITH(features_enable, enable, enable, enable_options, .optional = 1);

@@ -1,5 +1,6 @@
 /* dfs meta leader: shows the leader, or moves the leadership to a standby. */
-#include "apps/cli/admin/servers.h"
+#include "apps/cli/calls.h"
+#include "core/conf/text.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -20,7 +21,7 @@ struct server {
 };
 
 struct view {
-    struct cli_session session;
+    struct cli_session *session;
     struct dfs_id leader;
     bool is_shared;
     uint32_t count;
@@ -33,12 +34,12 @@ static struct server *server_of(struct view *view, const struct dfs_id *node)
         if (dfs_id_equal(&view->servers[i].node, node))
             return &view->servers[i];
     struct server *server = &view->servers[view->count++];
-    const char *name = dfs_profile_name(&view->session.profile, node);
+    const char *name = dfs_profile_name(&view->session->profile, node);
 
     server->node = *node;
     dfs_id_print(node, server->id);
     dfs_id_print(node, server->name);
-    if (name != NULL)
+    if (name != nullptr)
         (void)snprintf(server->name, sizeof server->name, "%s", name);
     return server;
 }
@@ -46,47 +47,35 @@ static struct server *server_of(struct view *view, const struct dfs_id *node)
 static void describe(struct server *server, struct dfs_text name, const struct dfs_addr *addr)
 {
     if (name.count > 0)
-        (void)snprintf(server->name, sizeof server->name, "%.*s", (int)name.count, name.at);
+        (void)snprintf(server->name, sizeof server->name, "%s", name.at);
     (void)dfs_addr_text(addr, server->address);
 }
 
-static void take_leader(void *ctx, const struct dfs_client_result *result)
+static enum dfs_status read_view(struct view *view)
 {
-    const struct dfs_m_hosts_done *done = result->message;
-    struct view *view = ctx;
+    CLI_OWNED struct dfs_m_hosts_done *hosts = nullptr;
+    CLI_OWNED struct dfs_m_health_done *health = nullptr;
+    enum dfs_status status = cli_call_hosts(view->session, WHAT, nullptr, &hosts);
 
-    if (result->status == DFS_OK && result->number == DFS_MSG_HOSTS_DONE)
-        view->leader = done->leader;
+    if (status == DFS_OK)
+        status = cli_call_health(view->session, WHAT, nullptr, &health);
+    if (status != DFS_OK)
+        return status;
+    view->leader = server_of(view, &hosts->leader)->node;
+    view->is_shared = hosts->is_shared != 0;
+    for (const struct dfs_w_host *host = hosts->hosts; host < hosts->hosts + hosts->hosts_count; host++)
+        if (host->meta.port != 0)
+            describe(server_of(view, &host->meta_node), host->name, &host->meta);
+    for (uint32_t i = 0; i < health->metadata_count && i < health->metadata_names_count; i++)
+        describe(server_of(view, &health->metadata[i].node), health->metadata_names[i].words,
+                 &health->metadata[i].addr);
+    return DFS_OK;
 }
 
-static void take_hosts(void *ctx, const struct dfs_client_result *result)
-{
-    const struct dfs_m_hosts_done *done = result->message;
-    struct view *view = ctx;
-
-    if (result->status != DFS_OK || result->number != DFS_MSG_HOSTS_DONE)
-        return;
-    view->leader = server_of(view, &done->leader)->node;
-    view->is_shared = done->is_shared != 0;
-    for (uint32_t i = 0; i < done->hosts_count; i++)
-        if (done->hosts[i].meta.port != 0)
-            describe(server_of(view, &done->hosts[i].meta_node), done->hosts[i].name, &done->hosts[i].meta);
-}
-
-static void take_health(void *ctx, const struct dfs_client_result *result)
-{
-    const struct dfs_m_health_done *done = result->message;
-
-    if (result->status != DFS_OK || result->number != DFS_MSG_HEALTH_DONE)
-        return;
-    for (uint32_t i = 0; i < done->metadata_count && i < done->metadata_names_count; i++)
-        describe(server_of(ctx, &done->metadata[i].node), done->metadata_names[i].words, &done->metadata[i].addr);
-}
-
-/* NULL: there is not exactly one, which was printed. */
+/* nullptr: there is not exactly one, which was printed. */
 static const struct server *find(const struct view *view, const char *typed)
 {
-    const struct server *found = NULL;
+    const struct server *found = nullptr;
     struct dfs_conf_text all = {0};
     struct dfs_why why;
     unsigned matches = 0;
@@ -102,78 +91,74 @@ static const struct server *find(const struct view *view, const char *typed)
             matches++;
         }
     }
-    dfs_why_set(&why, "%s called \"%s\"; %s %s",
-                matches == 0 ? "no metadata server is" : "several metadata servers are", dfs_quote_text(typed).text,
-                matches == 0 ? "the cluster has" : "use an ID:", all.bytes);
+    if (matches == 0)
+        dfs_why_set(&why, "no metadata server is called \"%s\"; the cluster has %s", dfs_quote_text(typed).text,
+                    all.bytes);
+    else
+        dfs_why_set(&why, "several metadata servers are called \"%s\"; use an ID: %s", dfs_quote_text(typed).text,
+                    all.bytes);
     dfs_conf_text_close(&all);
     if (matches == 1)
         return found;
     (void)cli_fail(WHAT, DFS_NOT_FOUND, why.text);
-    return NULL;
+    return nullptr;
 }
 
-static enum dfs_status hand_over(struct view *view, const struct server *target)
+static enum dfs_status hand_over(const struct view *view, const struct server *target)
 {
-    struct cli_session *session = &view->session;
+    struct cli_session *session = view->session;
+    CLI_OWNED struct dfs_m_hosts_done *hosts = nullptr;
 
     if (!view->is_shared)
         return cli_fail(WHAT, DFS_REFUSED, "there is no standby until the cluster has three control hosts");
-    enum dfs_status rc = cli_session_do(session, WHAT, DFS_CLIENT_HAND_OVER,
-                                        &(struct dfs_m_hand_over){.node = target->node}, NULL, NULL);
+    enum dfs_status status =
+        cli_call_hand_over(session, WHAT, &(struct dfs_m_hand_over){.node = target->node}, nullptr);
     const dfs_time_ns until = dfs_time_add(dfs_real_mono(), PATIENCE_NS);
 
-    if (rc == DFS_OK && isatty(STDERR_FILENO) == 1)
+    if (status == DFS_OK && isatty(STDERR_FILENO) == 1)
         (void)fprintf(stderr, "waiting for %s to take over\n", dfs_quote_text(target->name).text);
     session->reported_at = dfs_real_mono(); /* a moment without a leader is expected */
-    while (rc == DFS_OK && !dfs_id_equal(&view->leader, &target->node)) {
+    while (status == DFS_OK && (hosts == nullptr || !dfs_id_equal(&hosts->leader, &target->node))) {
         if (session->interrupts > 0)
             return cli_fail(WHAT, DFS_ABORTED, "interrupted; the transfer continues");
         if (dfs_real_mono() >= until)
             return cli_fail(WHAT, DFS_TIMEOUT, "that server did not take over, and another one leads; see dfs status");
         cli_session_poll(session, POLL_MS);
-        rc = cli_session_do(session, WHAT, DFS_CLIENT_HOSTS, NULL, take_leader, view);
+        status = cli_call_hosts(session, WHAT, nullptr, &hosts);
     }
-    return rc;
+    return status;
 }
 
-static enum dfs_status run(const struct cli *cli, struct view *view)
+static enum dfs_status lead(struct cli *cli)
 {
-    enum dfs_status rc = cli_session_do(&view->session, WHAT, DFS_CLIENT_HOSTS, NULL, take_hosts, view);
+    struct view view = {.session = &cli->session};
+    enum dfs_status status = cli_connect(cli, WHAT);
 
-    if (rc == DFS_OK)
-        rc = cli_session_do(&view->session, WHAT, DFS_CLIENT_HEALTH, NULL, take_health, view);
-    if (rc != DFS_OK)
-        return rc;
-    const bool is_named = cli->operands_count > 1;
-    const struct server *server = is_named ? find(view, cli->operands[1]) : server_of(view, &view->leader);
+    if (status == DFS_OK)
+        status = read_view(&view);
+    if (status != DFS_OK)
+        return status;
+    const struct server *server = server_of(&view, &view.leader);
+    const char *outcome = "";
 
-    if (server == NULL)
+    if (cli->operands_count > 0) {
+        server = find(&view, cli->operands[0]);
+        outcome = " is already the leader";
+    }
+    if (server == nullptr)
         return DFS_NOT_FOUND;
-    const bool moves = !dfs_id_equal(&server->node, &view->leader);
+    const bool moves = !dfs_id_equal(&server->node, &view.leader);
 
-    rc = moves ? hand_over(view, server) : DFS_OK;
-    if (rc == DFS_OK && cli->json)
+    if (moves) {
+        status = hand_over(&view, server);
+        outcome = " is now the leader";
+    }
+    if (status == DFS_OK && cli->json)
         cli_print_json(json_pack("{s:o, s:s, s:s?, s:b}", "name", cli_json_name(server->name), "node", server->id,
-                                 "address", server->address[0] != '\0' ? server->address : NULL, "moved", moves));
-    else if (rc == DFS_OK)
-        (void)printf("%s%s\n", dfs_quote_text(server->name).text,
-                     moves      ? " is now the leader"
-                     : is_named ? " is already the leader"
-                                : "");
-    return rc;
+                                 "address", server->address[0] != '\0' ? server->address : nullptr, "moved", moves));
+    else if (status == DFS_OK)
+        (void)printf("%s%s\n", dfs_quote_text(server->name).text, outcome);
+    return status;
 }
 
-enum dfs_status cli_meta_leader(const struct cli *cli)
-{
-    struct view view = {.count = 0};
-    enum dfs_status rc = cli_check_arguments(cli, 1, 2, "argument NAME");
-
-    if (rc != DFS_OK)
-        return rc;
-    rc = cli_session_open(&view.session, cli, true, WHAT);
-    if (rc != DFS_OK)
-        return rc;
-    rc = run(cli, &view);
-    cli_session_close(&view.session);
-    return rc;
-}
+CLI_COMMAND(meta_leader, lead, .optional = 1);

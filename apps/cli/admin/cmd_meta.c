@@ -3,7 +3,6 @@
 #include "apps/cli/backup/take.h"
 #include "apps/common/backup/restore.h"
 #include "apps/common/os/output.h"
-#include "core/conf/words.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -30,41 +29,52 @@ static void print_backup(const struct backup_taken *backup, const char *path, bo
                  cli_size(backup->bytes, size));
 }
 
-static enum dfs_status backup_to(const struct cli *cli, const char *path)
+static enum dfs_status back_up(struct cli *cli)
 {
-    const struct backup_target target = {.path = strcmp(path, "-") == 0 ? NULL : path};
-    struct cli_session session;
+    const char *path = cli->operands[0];
+    const struct backup_target target = {.path = strcmp(path, "-") == 0 ? nullptr : path};
     struct backup_taken taken;
 
-    if (target.path == NULL && (cli->json || isatty(STDOUT_FILENO) == 1))
+    if (target.path == nullptr && (cli->json || isatty(STDOUT_FILENO) == 1))
         return cli_bad_usage(cli, "with the file name \"-\", the backup goes to standard output; redirect it to a file "
                                   "or pipe, and do not use --json");
-    const enum dfs_status rc = cli_session_open(&session, cli, true, "BACKUP");
+    enum dfs_status status = cli_connect(cli, "BACKUP");
 
-    if (rc != DFS_OK)
-        return rc;
-    const enum dfs_status status = backup_take(&session, &target, &taken);
-
-    if (cli_service_is_reported(status) && cli_session_open(&session, cli, true, "BACKUP") == DFS_OK)
-        cli_service_report_backup(&session, "metadata", 0, status != DFS_OK ? taken.fault.words : NULL);
+    if (status != DFS_OK)
+        return status;
+    status = backup_take(&cli->session, &target, &taken);
+    if (cli_service_is_reported(status) && cli_connect(cli, "BACKUP") == DFS_OK)
+        cli_service_report_backup(&cli->session, "metadata", 0, status != DFS_OK ? taken.fault.words : nullptr);
     if (status != DFS_OK)
         return cli_fail("BACKUP", taken.fault.status, taken.fault.words);
-    if (target.path != NULL && dfs_output_is_open())
+    if (target.path != nullptr && dfs_output_is_open())
         print_backup(&taken, path, cli->json);
     return DFS_OK;
 }
 
-/* dfs meta restore -------------------------------------------------------------------------------------------------- */
+CLI_COMMAND(meta_backup, back_up, .required = {"argument FILE"});
 
-static enum dfs_status restore_from(const struct cli *cli, const char *from, const char *directory)
+/* dfs meta restore ------------------------------------------------------------------------------------------------ */
+
+struct restore {
+    const char *directory;
+};
+
+static const struct cli_option restore_options[] = {
+    CLI_TEXT(restore, directory, "dir", 0, "DIRECTORY", "the target directory (the \"data_dir\" of dfs-meta)"),
+};
+
+static enum dfs_status restore(const struct cli *cli, const struct restore *given)
 {
+    const char *from = cli->operands[0];
+    const char *directory = given->directory;
     struct dfs_restored restored;
     char size[CLI_SIZE_BYTES];
     char as_of[CLI_TIME_BYTES];
     struct dfs_why why;
     enum dfs_status status;
 
-    if (directory == NULL)
+    if (directory == nullptr)
         return cli_bad_usage(cli, "missing option --dir (the \"data_dir\" of dfs-meta)");
     status = dfs_restore_backup(from, directory, &restored, &why);
     if (status != DFS_OK)
@@ -97,33 +107,4 @@ static enum dfs_status restore_from(const struct cli *cli, const char *from, con
     return DFS_OK;
 }
 
-/* dfs meta ----------------------------------------------------------------------------------------------------------- */
-
-enum { META_DIR };
-
-static const struct dfs_option meta_list[] = {
-    [META_DIR] = {"dir", 0, "DIRECTORY", "the target directory (the \"data_dir\" of dfs-meta)"},
-    CLI_OPTIONS,
-};
-
-enum dfs_status cli_meta(int argc, char **argv)
-{
-    const char *directory = NULL;
-    struct cli cli;
-    int at;
-    enum dfs_status rc;
-
-    cli_options_init(&cli, "meta", meta_list, sizeof meta_list / sizeof meta_list[0]);
-    while ((at = cli_options_next(&cli, argc, argv)) >= 0)
-        directory = cli.options.value;
-    if (at == DFS_OPTIONS_BAD)
-        return DFS_BAD_USAGE;
-    if (cli_is(&cli, "leader"))
-        return cli_meta_leader(&cli);
-    rc = cli_check_arguments(&cli, 2, 2, "argument FILE");
-    if (rc != DFS_OK)
-        return rc;
-    if (cli_is(&cli, "restore"))
-        return restore_from(&cli, cli.operands[1], directory);
-    return backup_to(&cli, cli.operands[1]);
-}
+CLI_COMMAND_WITH(meta_restore, restore, restore, restore_options, .required = {"argument FILE"});

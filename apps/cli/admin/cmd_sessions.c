@@ -1,231 +1,256 @@
 /* dfs sessions: the clients that have files open, with their locks and reserved names. */
-#include "apps/cli/cli.h"
+#include "apps/cli/admin/records.h"
 #include "apps/common/status/json.h"
-#include "core/conf/words.h"
+#include "core/base/minmax.h"
+#include "core/conf/text.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+/* dfs sessions ls -------------------------------------------------------------------------------------------------- */
+
 struct listing {
-    json_t *rows;
-    uint64_t after;
-    bool more;
+    bool with_files;
 };
 
-static unsigned long long number_of(json_t *row, const char *key)
+static const struct cli_option listing_options[] = {
+    CLI_FLAG(listing, with_files, "files", 0, "also list the files that each client last reported as open"),
+};
+
+CLI_RECORDS(holds, hold);
+
+struct client {
+    struct dfs_w_session *session;
+    struct holds holds;
+    struct holds files;
+};
+
+struct clients {
+    struct client *at;
+    size_t count;
+};
+
+static void clients_close(struct clients *clients)
 {
-    return (unsigned long long)json_integer_value(json_object_get(row, key));
+    for (size_t i = 0; i < clients->count; i++) {
+        dfs_free(clients->at[i].session);
+        holds_close(&clients->at[i].holds);
+        holds_close(&clients->at[i].files);
+    }
+    dfs_free(clients->at);
 }
 
-static const char *text_of(json_t *row, const char *key)
+static enum dfs_status read_sessions(struct cli_session *cluster, struct clients *clients)
 {
-    return json_string_value(json_object_get(row, key));
+    CLI_OWNED struct dfs_m_sessions_page *page = nullptr;
+    struct dfs_m_sessions from = {};
+
+    do {
+        const enum dfs_status status = cli_call_sessions(cluster, "SESSIONS", &from, &page);
+
+        if (status != DFS_OK)
+            return status;
+        for (uint32_t i = 0; i < page->sessions_count; i++) {
+            clients->at = dfs_grow_array(clients->at, clients->count, sizeof *clients->at);
+            clients->at[clients->count++] =
+                (struct client){.session = cli_copy(&dfs_layout_session, &page->sessions[i])};
+            from.after = page->sessions[i].id;
+        }
+    } while (page->more != 0 && page->sessions_count > 0 && cluster->interrupts == 0);
+    return DFS_OK;
+}
+
+/* Reads what a session holds, or what it has open. */
+static enum dfs_status read_holds(struct cli_session *cluster, uint64_t id, bool open_files, struct holds *holds)
+{
+    CLI_OWNED struct dfs_m_sessions_page *page = nullptr;
+    struct dfs_m_sessions from = {.session = id, .open_files = open_files};
+    enum dfs_status status;
+
+    while ((status = cli_call_sessions(cluster, "SESSIONS", &from, &page)) == DFS_OK) {
+        holds_add(holds, page->holds, page->holds_count);
+        if (page->more == 0 || page->holds_count == 0 || cluster->interrupts > 0)
+            break;
+        from.after = page->holds[page->holds_count - 1].entry;
+    }
+    return status;
+}
+
+static bool is_lease(const struct dfs_w_hold *hold)
+{
+    return hold->path.count > 0 && hold->path.at[hold->path.count - 1] == '/';
+}
+
+/* The first lock of a hold, as it is shown. */
+struct lock {
+    const char *class;
+    const char *type;
+    uint64_t first;
+    bool has_last;
+};
+
+static struct lock lock_of(const struct dfs_w_range *range)
+{
+    return (struct lock){.class = range->lock_class == DFS_LOCK_FLOCK ? "flock" : "fcntl",
+                         .type = range->type == DFS_LOCK_EXCLUSIVE ? "exclusive" : "shared",
+                         .first = dfs_min(range->first, INT64_MAX),
+                         .has_last = range->last < INT64_MAX};
 }
 
 static json_t *hold_json(const struct dfs_w_hold *hold)
 {
-    const struct dfs_w_range *range = &hold->range;
-    json_t *lock = json_null();
-    const bool is_lease = hold->path.count > 0 && hold->path.at[hold->path.count - 1] == '/';
+    const struct lock lock = lock_of(&hold->range);
+    json_t *first_lock = json_null();
 
     if (hold->ranges > 0)
-        lock = json_pack("{s:s, s:s, s:o, s:o}", "class", range->lock_class == DFS_LOCK_FLOCK ? "flock" : "fcntl",
-                         "type", range->type == DFS_LOCK_EXCLUSIVE ? "exclusive" : "shared", "first",
-                         cli_json_number(range->first < INT64_MAX ? range->first : INT64_MAX), "last",
-                         range->last < INT64_MAX ? cli_json_number(range->last) : json_null());
+        first_lock = json_pack("{s:s, s:s, s:o, s:o}", "class", lock.class, "type", lock.type, "first",
+                               cli_json_number(lock.first), "last",
+                               lock.has_last ? cli_json_number(hold->range.last) : json_null());
     return json_pack("{s:o, s:o, s:b, s:b, s:o, s:o}", "entry", cli_json_number(hold->entry), "path",
-                     cli_json_text(&hold->path), "reserved", hold->reserves != 0 && !is_lease, "write_lease", is_lease,
-                     "locked_ranges", cli_json_number(hold->ranges), "first_lock", lock);
+                     cli_json_text(&hold->path), "reserved", hold->reserves != 0 && !is_lease(hold), "write_lease",
+                     is_lease(hold), "locked_ranges", cli_json_number(hold->ranges), "first_lock", first_lock);
 }
 
-static void take_page(void *ctx, const struct dfs_client_result *result)
+static json_t *client_json(const struct client *client, bool with_files)
 {
-    struct listing *listing = ctx;
-    const struct dfs_m_sessions_page *page = result->message;
+    json_t *json = dfs_session_json(client->session);
+    json_t *holds = json_array();
+    json_auto_t *files = json_array();
 
-    if (result->status != DFS_OK || result->number != DFS_MSG_SESSIONS_PAGE)
-        return;
-    for (uint32_t i = 0; i < page->sessions_count; i++) {
-        (void)json_array_append_new(listing->rows, dfs_session_json(&page->sessions[i]));
-        listing->after = page->sessions[i].id;
-    }
-    for (uint32_t i = 0; i < page->holds_count; i++) {
-        (void)json_array_append_new(listing->rows, hold_json(&page->holds[i]));
-        listing->after = page->holds[i].entry;
-    }
-    listing->more = page->more != 0 && page->sessions_count + page->holds_count > 0;
+    for (size_t i = 0; i < client->holds.count; i++)
+        (void)json_array_append_new(holds, hold_json(client->holds.at[i]));
+    for (size_t i = 0; i < client->files.count; i++)
+        (void)json_array_append_new(files, json_pack("{s:o, s:o}", "entry", cli_json_number(client->files.at[i]->entry),
+                                                     "path", cli_json_text(&client->files.at[i]->path)));
+    (void)json_object_set_new(json, "holds", holds);
+    if (with_files)
+        (void)json_object_set(json, "files", files);
+    return json;
 }
 
-/* Appends all sessions to `rows`, or what the session `id` holds or has open. Returns 0 or the exit code. */
-static enum dfs_status read_rows(struct cli_session *cluster, uint64_t id, bool open_files, json_t *rows)
+static void print_hold(const struct dfs_w_hold *hold)
 {
-    struct listing listing = {.rows = rows};
-    enum dfs_status rc;
-
-    do {
-        const struct dfs_m_sessions from = {.session = id, .after = listing.after, .open_files = open_files};
-
-        listing.more = false;
-        rc = cli_session_do(cluster, "SESSIONS", DFS_CLIENT_SESSIONS, &from, take_page, &listing);
-    } while (rc == DFS_OK && listing.more && cluster->interrupts == 0);
-    return rc;
-}
-
-static enum dfs_status add_open_files(struct cli_session *cluster, json_t *session)
-{
-    json_t *rows = json_array();
-    json_t *files = json_array();
-    const enum dfs_status rc = read_rows(cluster, number_of(session, "id"), true, rows);
-
-    for (size_t i = 0; i < json_array_size(rows); i++) {
-        json_t *row = json_array_get(rows, i);
-
-        (void)json_array_append_new(files, json_pack("{s:O, s:O}", "entry", json_object_get(row, "entry"), "path",
-                                                     json_object_get(row, "path")));
-    }
-    (void)json_object_set_new(session, "files", files);
-    json_decref(rows);
-    return rc;
-}
-
-static void print_hold(json_t *hold)
-{
-    json_t *lock = json_object_get(hold, "first_lock");
+    const struct lock lock = lock_of(&hold->range);
     char shown[CLI_SHOWN_BYTES];
 
-    (void)printf("    %s:", cli_shown(text_of(hold, "path"), shown));
-    if (json_is_true(json_object_get(hold, "write_lease")))
+    (void)printf("    %s:", cli_shown(hold->path.at, shown));
+    if (is_lease(hold))
         (void)printf(" write lease");
-    if (json_is_true(json_object_get(hold, "reserved")))
-        (void)printf(" name reserved%s", json_is_null(lock) ? "" : ",");
-    if (!json_is_null(lock)) {
-        (void)printf(" %s %s lock", text_of(lock, "type"), text_of(lock, "class"));
-        if (!json_is_null(json_object_get(lock, "last")))
-            (void)printf(" on bytes %llu to %llu", number_of(lock, "first"), number_of(lock, "last"));
-        else if (number_of(lock, "first") > 0)
-            (void)printf(" from byte %llu", number_of(lock, "first"));
+    else if (hold->reserves != 0 && hold->ranges > 0)
+        (void)printf(" name reserved,");
+    else if (hold->reserves != 0)
+        (void)printf(" name reserved");
+    if (hold->ranges > 0) {
+        (void)printf(" %s %s lock", lock.type, lock.class);
+        if (lock.has_last)
+            (void)printf(" on bytes %llu to %llu", (unsigned long long)lock.first,
+                         (unsigned long long)hold->range.last);
+        else if (lock.first > 0)
+            (void)printf(" from byte %llu", (unsigned long long)lock.first);
     }
-    if (number_of(hold, "locked_ranges") > 1)
-        (void)printf(" and %llu more", number_of(hold, "locked_ranges") - 1);
+    if (hold->ranges > 1)
+        (void)printf(" and %u more", hold->ranges - 1);
     (void)printf("\n");
 }
 
-static void print_sessions(json_t *sessions)
+static void print_clients(const struct clients *clients)
 {
     char shown[2][CLI_SHOWN_BYTES];
 
-    if (json_array_size(sessions) == 0) {
+    if (clients->count == 0) {
         (void)printf("no sessions: no mount or program has used a file recently\n");
         return;
     }
     (void)printf("%-16s  %-16s  %-20s  %-6s  %10s  %10s\n", "ID", "ACCOUNT", "HOST", "KIND", "LAST SEEN", "OPEN FILES");
-    for (size_t i = 0; i < json_array_size(sessions); i++) {
-        json_t *session = json_array_get(sessions, i);
-        json_t *holds = json_object_get(session, "holds");
-        json_t *files = json_object_get(session, "files");
+    for (const struct client *client = clients->at; client < clients->at + clients->count; client++) {
+        const struct dfs_w_session *session = client->session;
 
-        (void)printf("%-16llu  %-16s  %-20s  %-6s  %4llu s ago  %10llu\n", number_of(session, "id"),
-                     cli_shown(text_of(session, "account"), shown[0]), cli_shown(text_of(session, "host"), shown[1]),
-                     text_of(session, "kind"), number_of(session, "silent_ms") / 1000,
-                     number_of(session, "open_files"));
-        for (size_t k = 0; k < json_array_size(holds); k++)
-            print_hold(json_array_get(holds, k));
-        for (size_t k = 0; k < json_array_size(files); k++) {
-            const char *path = text_of(json_array_get(files, k), "path");
-
-            (void)printf("    %s: open\n", path[0] != '\0' ? cli_shown(path, shown[0]) : "(deleted file)");
+        (void)printf("%-16llu  %-16s  %-20s  %-6s  %4llu s ago  %10u\n", (unsigned long long)session->id,
+                     cli_shown(session->user.at, shown[0]), cli_shown(session->host.at, shown[1]),
+                     session->is_mount != 0 ? "mount" : "libdfs", (unsigned long long)(session->silent_ms / 1000),
+                     session->pins);
+        for (size_t i = 0; i < client->holds.count; i++)
+            print_hold(client->holds.at[i]);
+        for (size_t i = 0; i < client->files.count; i++) {
+            if (client->files.at[i]->path.count == 0)
+                (void)printf("    (deleted file): open\n");
+            else
+                (void)printf("    %s: open\n", cli_shown(client->files.at[i]->path.at, shown[0]));
         }
     }
 }
 
-static enum dfs_status list(const struct cli *cli, bool open_files)
+static enum dfs_status list(struct cli *cli, const struct listing *given)
 {
-    struct cli_session cluster;
-    enum dfs_status rc = cli_session_open(&cluster, cli, true, "SESSIONS");
+    CLI_SCOPED(clients) clients = {};
+    enum dfs_status status = cli_connect(cli, "SESSIONS");
 
-    if (rc != DFS_OK)
-        return rc;
-    json_t *sessions = json_array();
+    if (status == DFS_OK)
+        status = read_sessions(&cli->session, &clients);
+    for (size_t i = 0; status == DFS_OK && i < clients.count; i++) {
+        struct client *client = &clients.at[i];
 
-    rc = read_rows(&cluster, 0, false, sessions);
-    for (size_t i = 0; rc == DFS_OK && i < json_array_size(sessions); i++) {
-        json_t *session = json_array_get(sessions, i);
-        json_t *holds = json_array();
-
-        if (number_of(session, "locked_files") + number_of(session, "reserved_names") > 0)
-            rc = read_rows(&cluster, number_of(session, "id"), false, holds);
-        (void)json_object_set_new(session, "holds", holds);
-        if (rc == DFS_OK && open_files)
-            rc = add_open_files(&cluster, session);
+        if (client->session->locks > 0 || client->session->reservations > 0)
+            status = read_holds(&cli->session, client->session->id, false, &client->holds);
+        if (status == DFS_OK && given->with_files)
+            status = read_holds(&cli->session, client->session->id, true, &client->files);
     }
-    cli_session_close(&cluster);
-    if (rc == DFS_OK && cli->json)
-        cli_print_json(json_incref(sessions));
-    else if (rc == DFS_OK)
-        print_sessions(sessions);
-    json_decref(sessions);
-    return rc;
+    if (status == DFS_OK && cli->json) {
+        json_t *array = json_array();
+
+        for (size_t i = 0; i < clients.count; i++)
+            (void)json_array_append_new(array, client_json(&clients.at[i], given->with_files));
+        cli_print_json(array);
+    } else if (status == DFS_OK) {
+        print_clients(&clients);
+    }
+    return status;
 }
 
-static enum dfs_status end(const struct cli *cli, const char *typed, bool yes)
+CLI_COMMAND_WITH(sessions_ls, list, listing, listing_options);
+
+/* dfs sessions end ------------------------------------------------------------------------------------------------- */
+
+struct ending {
+    bool yes;
+};
+
+static const struct cli_option ending_options[] = {
+    CLI_FLAG(ending, yes, "yes", 0, "do not ask for confirmation"),
+};
+
+static enum dfs_status end(struct cli *cli, const struct ending *given)
 {
-    struct cli_session cluster;
+    const char *typed = cli->operands[0];
     char what[48];
 
     errno = 0;
-    const struct dfs_m_session_close order = {.session = strtoull(typed, NULL, 10)};
+    const struct dfs_m_session_close order = {.session = strtoull(typed, nullptr, 10)};
 
     if (order.session == 0 || errno != 0 || typed[strspn(typed, "0123456789")] != '\0')
         return cli_bad_usage(cli, "invalid ID \"%s\": expected a number from the first column of dfs sessions",
                              dfs_quote_text(typed).text);
-    enum dfs_status rc =
-        cli_can_ask(cli, yes, "ending a session can discard writes that the client has not stored in the cluster yet");
+    enum dfs_status status = cli_can_ask(
+        cli, given->yes, "ending a session can discard writes that the client has not stored in the cluster yet");
 
-    if (rc != DFS_OK)
-        return rc;
-    if (!yes &&
+    if (status != DFS_OK)
+        return status;
+    if (!given->yes &&
         !cli_ask("If the client is still running, it loses its locks and any writes that it has not stored yet.\n"
                  "End its session?"))
         return cli_bad_usage(cli, "the session was not ended");
     (void)snprintf(what, sizeof what, "SESSION %llu", (unsigned long long)order.session);
-    rc = cli_session_open(&cluster, cli, true, what);
-    if (rc != DFS_OK)
-        return rc;
-    rc = cli_session_do(&cluster, what, DFS_CLIENT_SESSION_CLOSE, &order, NULL, NULL);
-    cli_session_close(&cluster);
-    if (rc == DFS_OK && cli->json)
+    status = cli_connect(cli, what);
+    if (status == DFS_OK)
+        status = cli_call_session_close(&cli->session, what, &order, nullptr);
+    if (status == DFS_OK && cli->json)
         cli_print_json(json_pack("{s:o}", "id", cli_json_number(order.session)));
-    else if (rc == DFS_OK)
+    else if (status == DFS_OK)
         (void)printf("session %llu has ended; its locks and reserved file names were released\n",
                      (unsigned long long)order.session);
-    return rc;
+    return status;
 }
 
-enum { OPTION_FILES, OPTION_YES };
-static const struct dfs_option sessions_list[] = {
-    [OPTION_FILES] = {"files", 0, NULL, "also list the files that each client last reported as open"},
-    [OPTION_YES] = {"yes", 0, NULL, "do not ask for confirmation"},
-    CLI_OPTIONS,
-};
-
-enum dfs_status cli_sessions(int argc, char **argv)
-{
-    struct cli cli;
-    bool open_files = false;
-    bool yes = false;
-    int at;
-
-    cli_options_init(&cli, "sessions", sessions_list, sizeof sessions_list / sizeof sessions_list[0]);
-    while ((at = cli_options_next(&cli, argc, argv)) >= 0)
-        *(at == OPTION_YES ? &yes : &open_files) = true;
-    if (at == DFS_OPTIONS_BAD)
-        return DFS_BAD_USAGE;
-    const bool ends = cli_is(&cli, "end");
-    const enum dfs_status rc = cli_check_arguments(&cli, ends ? 2 : 0, ends ? 2 : 1, "argument ID (see dfs sessions)");
-
-    if (rc == DFS_OK && !ends)
-        return list(&cli, open_files);
-    return rc != DFS_OK ? rc : end(&cli, cli.operands[1], yes);
-}
+CLI_COMMAND_WITH(sessions_end, end, ending, ending_options, .required = {"argument ID (see dfs sessions)"});

@@ -8,70 +8,83 @@
 #include <stdio.h>
 #include <string.h>
 
-/* The values of a row's "state". */
-#define MATCHES "matches"
-#define DIFFERS "differs" /* the leader has another default, because it is not upgraded yet */
-#define KEPT "kept"       /* the operator has set another value */
-#define APPLIED "applied"
+enum state {
+    MATCHES,
+    DIFFERS, /* the leader has another default, because it is not upgraded yet */
+    KEPT,    /* the operator has set another value */
+    APPLIED,
+    STATES
+};
+static const char *const state_names[STATES] = {"matches", "differs", "kept", "applied"};
 
-static bool has_state(json_t *row, const char *state)
+struct row {
+    const struct dfs_recommendation *recommended;
+    struct dfs_quoted value;
+    const char *source;
+    enum state state;
+};
+
+struct rows {
+    struct row *at;
+    size_t count;
+};
+
+static void rows_close(struct rows *rows)
 {
-    return strcmp(cli_text_of(row, "state"), state) == 0;
-}
-
-static bool has_source(json_t *row, const char *source)
-{
-    return strcmp(cli_text_of(row, "source"), source) == 0;
-}
-
-static size_t count_state(json_t *rows, const char *state)
-{
-    size_t count = 0;
-
-    for (size_t i = 0; i < json_array_size(rows); i++)
-        count += has_state(json_array_get(rows, i), state);
-    return count;
+    dfs_free(rows->at);
 }
 
 /* Comparing -------------------------------------------------------------------------------------------------------- */
 
-static json_t *row_json(const struct dfs_recommendation *recommendation, const struct dfs_m_settings_done *done,
-                        uint32_t index)
+static void add_row(struct rows *rows, const struct dfs_recommendation *recommended, uint64_t value, const char *source)
 {
-    const struct dfs_w_setting *setting = &done->settings[index];
-    const char *source = cli_setting_source(done, index);
-    const char *state = KEPT;
     int64_t wanted;
-    const struct dfs_conf_key *key = dfs_recommended_setting(recommendation, &wanted);
+    const struct dfs_conf_key *key = dfs_recommended_setting(recommended, &wanted);
+    struct row row = {recommended, cli_setting_text(key, value), source, KEPT};
 
-    if (setting->value == (uint64_t)wanted)
-        state = MATCHES;
+    if (value == (uint64_t)wanted)
+        row.state = MATCHES;
     else if (strcmp(source, "default") == 0)
-        state = DIFFERS;
-    return json_pack("{s:s, s:s, s:o, s:s, s:s, s:s, s:s}", "name", recommendation->name, "kind", "setting", "value",
-                     cli_setting_json(key, setting->value), "source", source, "recommended", recommendation->value,
-                     "state", state, "effect", recommendation->effect);
+        row.state = DIFFERS;
+    rows->at = dfs_grow_array(rows->at, rows->count, sizeof row);
+    rows->at[rows->count++] = row;
 }
 
-static void take_settings(void *ctx, const struct dfs_client_result *result)
+static enum dfs_status compare(struct cli_session *session, const char *what, struct rows *rows)
 {
-    const struct dfs_m_settings_done *done = result->message;
+    CLI_OWNED struct dfs_m_settings_done *done = nullptr;
+    const enum dfs_status status = cli_call_settings(session, what, nullptr, &done);
 
-    if (result->status != DFS_OK || result->number != DFS_MSG_SETTINGS_DONE)
-        return;
-    for (size_t i = 0; i < dfs_recommendations_count; i++) {
-        const struct dfs_recommendation *recommendation = &dfs_recommendations[i];
-
+    for (size_t i = 0; status == DFS_OK && i < dfs_recommendations_count; i++) {
         for (uint32_t at = 0; at < done->settings_count; at++)
-            if (dfs_text_equal(done->settings[at].name, dfs_text_of(recommendation->name)))
-                (void)json_array_append_new(ctx, row_json(recommendation, done, at));
+            if (strcmp(done->settings[at].name.at, dfs_recommendations[i].name) == 0)
+                add_row(rows, &dfs_recommendations[i], done->settings[at].value, cli_setting_source(done, at));
     }
+    return status;
+}
+
+static json_t *rows_json(const struct rows *rows)
+{
+    json_t *array = json_array();
+
+    for (size_t i = 0; i < rows->count; i++) {
+        const struct row *row = &rows->at[i];
+
+        (void)json_array_append_new(
+            array, json_pack("{s:s, s:s, s:s, s:s, s:s, s:s, s:s}", "name", row->recommended->name, "kind", "setting",
+                             "value", row->value.text, "source", row->source, "recommended", row->recommended->value,
+                             "state", state_names[row->state], "effect", row->recommended->effect));
+    }
+    return array;
 }
 
 enum dfs_status cli_recommend_compare(struct cli_session *session, const char *what, json_t **ret_rows)
 {
-    *ret_rows = json_array();
-    return cli_session_do(session, what, DFS_CLIENT_SETTINGS, NULL, take_settings, *ret_rows);
+    CLI_SCOPED(rows) rows = {};
+    const enum dfs_status status = compare(session, what, &rows);
+
+    *ret_rows = rows_json(&rows);
+    return status;
 }
 
 /* New clusters ----------------------------------------------------------------------------------------------------- */
@@ -83,7 +96,8 @@ json_t *cli_recommend_stored(json_t *rows)
     for (size_t i = 0; i < json_array_size(rows); i++) {
         json_t *row = json_array_get(rows, i);
 
-        if (has_state(row, MATCHES) && has_source(row, "cluster"))
+        if (strcmp(cli_text_of(row, "state"), state_names[MATCHES]) == 0 &&
+            strcmp(cli_text_of(row, "source"), "cluster") == 0)
             (void)json_object_set(stored, cli_text_of(row, "name"), json_object_get(row, "value"));
     }
     return stored;
@@ -106,7 +120,7 @@ void cli_recommend_print_stored(json_t *stored)
     for (size_t i = 0; i < dfs_recommendations_count; i++) {
         const struct dfs_recommendation *at = &dfs_recommendations[i];
 
-        if (json_object_get(stored, at->name) != NULL)
+        if (json_object_get(stored, at->name) != nullptr)
             (void)printf("  %s %s: %s\n", at->name, at->value, at->effect);
     }
     (void)printf("\n");
@@ -114,90 +128,87 @@ void cli_recommend_print_stored(json_t *stored)
 
 /* dfs config recommend --------------------------------------------------------------------------------------------- */
 
-static void print_row(json_t *row)
-{
-    const char *name = cli_text_of(row, "name");
-    const char *recommended = cli_text_of(row, "recommended");
+struct recommend {
+    bool applies;
+    bool yes;
+};
 
-    if (has_state(row, MATCHES))
-        return;
-    if (has_state(row, APPLIED)) {
-        (void)printf("%s: %s is now stored in the cluster\n", name, recommended);
-        return;
-    }
-    (void)printf("%s: %s; recommended: %s\n  effect:    %s\n", name, cli_text_of(row, "value"), recommended,
-                 cli_text_of(row, "effect"));
-    if (has_state(row, KEPT))
-        (void)printf("  kept:      it is set in %s; to change it, run: dfs config set %s %s\n",
-                     has_source(row, "file") ? "the leader's file" : "the cluster", name, recommended);
+static const struct cli_option options[] = {
+    CLI_FLAG(recommend, applies, "apply", 0,
+             "store the safe defaults in the cluster, except where an operator has chosen a value"),
+    CLI_FLAG(recommend, yes, "yes", 0, "no effect: --apply needs no confirmation"),
+};
+
+static bool has_state(const struct rows *rows, enum state state)
+{
+    for (size_t i = 0; i < rows->count; i++)
+        if (rows->at[i].state == state)
+            return true;
+    return false;
 }
 
-static void print_result(const struct cli *cli, json_t *rows)
+static void print_row(const struct row *row)
 {
-    if (cli->json) {
-        cli_print_json(json_incref(rows));
-        return;
-    }
-    for (size_t i = 0; i < json_array_size(rows); i++)
-        print_row(json_array_get(rows, i));
-    if (count_state(rows, DIFFERS) > 0)
+    const char *name = row->recommended->name;
+    const char *recommended = row->recommended->value;
+
+    if (row->state == APPLIED)
+        (void)printf("%s: %s is now stored in the cluster\n", name, recommended);
+    else if (row->state != MATCHES)
+        (void)printf("%s: %s; recommended: %s\n  effect:    %s\n", name, row->value.text, recommended,
+                     row->recommended->effect);
+    if (row->state == KEPT)
+        (void)printf("  kept:      it is set in %s; to change it, run: dfs config set %s %s\n",
+                     strcmp(row->source, "file") == 0 ? "the leader's file" : "the cluster", name, recommended);
+}
+
+static void print_rows(const struct rows *rows)
+{
+    for (size_t i = 0; i < rows->count; i++)
+        print_row(&rows->at[i]);
+    if (has_state(rows, DIFFERS))
         (void)printf("\nThe values that nobody has chosen change when the leader is upgraded; see dfs features.\n");
-    else if (count_state(rows, KEPT) == 0)
+    else if (!has_state(rows, KEPT))
         (void)printf("All of these settings have their safe defaults.\n");
 }
 
-static enum dfs_status store(struct cli_session *session, const struct dfs_recommendation *recommendation, json_t *row)
+static enum dfs_status store(struct cli_session *session, struct row *row)
 {
+    const struct dfs_recommendation *recommended = row->recommended;
     char what[DFS_QUOTED_BYTES];
     int64_t value;
 
-    (void)snprintf(what, sizeof what, "CONFIG %s", recommendation->name);
-    (void)dfs_recommended_setting(recommendation, &value);
+    (void)snprintf(what, sizeof what, "CONFIG %s", recommended->name);
+    (void)dfs_recommended_setting(recommended, &value);
     const struct dfs_m_set_setting change = {
-        .name = dfs_text_of(recommendation->name), .is_set = true, .value = (uint64_t)value};
-    const enum dfs_status rc = cli_session_do(session, what, DFS_CLIENT_SET_SETTING, &change, NULL, NULL);
+        .name = dfs_text_of(recommended->name), .is_set = true, .value = (uint64_t)value};
+    const enum dfs_status status = cli_call_set_setting(session, what, &change, nullptr);
 
-    if (rc == DFS_OK)
-        (void)json_object_update_new(
-            row, json_pack("{s:s, s:s, s:s}", "value", recommendation->value, "source", "cluster", "state", APPLIED));
-    return rc;
+    if (status == DFS_OK)
+        *row = (struct row){recommended, dfs_quote_text(recommended->value), "cluster", APPLIED};
+    return status;
 }
 
-/* Stops at the first failure. The rows show what was applied before it. */
-static enum dfs_status apply(struct cli_session *session, json_t *rows)
+static enum dfs_status recommend(struct cli *cli, const struct recommend *given)
 {
-    enum dfs_status rc = DFS_OK;
+    CLI_SCOPED(rows) rows = {};
 
-    for (size_t i = 0; i < dfs_recommendations_count; i++) {
-        for (size_t at = 0; at < json_array_size(rows) && rc == DFS_OK; at++) {
-            json_t *row = json_array_get(rows, at);
-
-            if (strcmp(cli_text_of(row, "name"), dfs_recommendations[i].name) == 0 && has_source(row, "default"))
-                rc = store(session, &dfs_recommendations[i], row);
-        }
-    }
-    return rc;
-}
-
-enum dfs_status cli_config_recommend(const struct cli *cli, bool applies, bool yes)
-{
-    struct cli_session session;
-    json_t *rows = NULL;
-    enum dfs_status rc = cli_check_arguments(cli, 1, 1, "recommend");
-
-    if (rc != DFS_OK)
-        return rc;
-    if (yes && !applies)
+    if (given->yes && !given->applies)
         return cli_bad_usage(cli, "--yes requires --apply");
-    rc = cli_session_open(&session, cli, true, "CONFIG");
-    if (rc != DFS_OK)
-        return rc;
-    rc = cli_recommend_compare(&session, "CONFIG", &rows);
-    if (rc == DFS_OK && applies)
-        rc = apply(&session, rows);
-    cli_session_close(&session);
-    if (rc == DFS_OK || count_state(rows, APPLIED) > 0)
-        print_result(cli, rows);
-    json_decref(rows);
-    return rc;
+    enum dfs_status status = cli_connect(cli, "CONFIG");
+
+    if (status == DFS_OK)
+        status = compare(&cli->session, "CONFIG", &rows);
+    for (size_t i = 0; given->applies && status == DFS_OK && i < rows.count; i++)
+        if (strcmp(rows.at[i].source, "default") == 0)
+            status = store(&cli->session, &rows.at[i]);
+    if (status != DFS_OK && !has_state(&rows, APPLIED)) /* what was stored before a failure is shown */
+        return status;
+    if (cli->json)
+        cli_print_json(rows_json(&rows));
+    else
+        print_rows(&rows);
+    return status;
 }
+
+CLI_COMMAND_WITH(config_recommend, recommend, recommend, options);

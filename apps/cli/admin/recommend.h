@@ -10,11 +10,8 @@
 #define CLI_OPTION_RECOMMENDED \
     {"recommended", 0, NULL, "pin the defaults of a new cluster, so that meta.json cannot change them"}
 
-/* Runs dfs config recommend. Returns the exit code. */
-enum dfs_status cli_config_recommend(const struct cli *cli, bool applies, bool yes);
-
 /* Asks the leader, as an administrator. *ret_rows is an array with an object for each recommendation, as printed by
- * dfs config recommend --json; the caller releases it, also after a failure. Returns the exit code. */
+ * dfs config recommend --json; the caller releases it, also after a failure. */
 enum dfs_status cli_recommend_compare(struct cli_session *session, const char *what, json_t **ret_rows);
 
 /* What --recommended has stored, as an object that maps names to values. The caller releases it. The first function

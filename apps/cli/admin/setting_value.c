@@ -109,11 +109,11 @@ bool cli_setting_is_known(const struct dfs_conf_key *row, uint64_t value)
     return row->type != DFS_KEY_CHOICE || value <= (uint64_t)max;
 }
 
-json_t *cli_setting_json(const struct dfs_conf_key *row, uint64_t value)
+struct dfs_quoted cli_setting_text(const struct dfs_conf_key *row, uint64_t value)
 {
     if (!cli_setting_is_known(row, value))
-        return json_string("unknown to this version");
-    return json_string(dfs_key_value_text(row, (int64_t)value).text);
+        return dfs_quote_text("unknown to this version");
+    return dfs_key_value_text(row, (int64_t)value);
 }
 
 bool cli_setting_is_in_file(const struct dfs_m_settings_done *done, uint32_t index)

@@ -9,14 +9,12 @@
 #include "core/conf/keytable.h"
 #include "core/wire/message.h"
 
-#include <jansson.h>
-
 /* `row` is a number or choice of dfs_settings_table. BAD_CONFIG: the value is invalid or out of range. */
 enum dfs_status cli_setting_parse(const struct dfs_conf_key *row, const char *typed, int64_t *ret_value,
                                   struct dfs_why *ret_why);
 
-/* A value that the leader has reported, as a JSON string. */
-json_t *cli_setting_json(const struct dfs_conf_key *row, uint64_t value);
+/* A value that the leader has reported. */
+struct dfs_quoted cli_setting_text(const struct dfs_conf_key *row, uint64_t value);
 
 /* Whether the leader's file names the setting at `index`, and where its value comes from: "cluster", "file" or
  * "default". Comparing values cannot tell, because the leader may be of a release with other defaults. */
