@@ -44,77 +44,12 @@ static inline enum dfs_status cli_worse(enum dfs_status first, enum dfs_status s
 
 /* Commands --------------------------------------------------------------------------------------------------------- */
 
-/* The function of a group whose subcommands all have their own. It is called only to show the help or a mistake. */
-enum dfs_status cli_group(int argc, char **argv);
-
-enum dfs_status cli_login(int argc, char **argv);
-enum dfs_status cli_logout(int argc, char **argv);
-enum dfs_status cli_whoami(int argc, char **argv);
-enum dfs_status cli_put(int argc, char **argv);
-enum dfs_status cli_get(int argc, char **argv);
-enum dfs_status cli_cp(int argc, char **argv);
-enum dfs_status cli_ls(int argc, char **argv);
-enum dfs_status cli_stat(int argc, char **argv);
-enum dfs_status cli_mkdir(int argc, char **argv);
-enum dfs_status cli_rmdir(int argc, char **argv);
-enum dfs_status cli_ln(int argc, char **argv);
-enum dfs_status cli_chmod(int argc, char **argv);
-enum dfs_status cli_chown(int argc, char **argv);
-enum dfs_status cli_touch(int argc, char **argv);
-enum dfs_status cli_set(int argc, char **argv);
-enum dfs_status cli_df(int argc, char **argv);
-enum dfs_status cli_versions(int argc, char **argv);
-enum dfs_status cli_node_list(int argc, char **argv);
-enum dfs_status cli_node_drain(int argc, char **argv);
-enum dfs_status cli_node_undrain(int argc, char **argv);
-enum dfs_status cli_node_safe_to_stop(int argc, char **argv);
-enum dfs_status cli_node_forget(int argc, char **argv);
-enum dfs_status cli_rebalance(int argc, char **argv);
-enum dfs_status cli_storage(int argc, char **argv);
-enum dfs_status cli_replication(int argc, char **argv);
-enum dfs_status cli_fsck(int argc, char **argv);
-enum dfs_status cli_explain(int argc, char **argv);
-enum dfs_status cli_status(int argc, char **argv);
-enum dfs_status cli_bench(int argc, char **argv);
-enum dfs_status cli_mv(int argc, char **argv);
-enum dfs_status cli_rm(int argc, char **argv);
-enum dfs_status cli_restore(int argc, char **argv);
-enum dfs_status cli_trash(int argc, char **argv);
-enum dfs_status cli_mirror(int argc, char **argv);
-enum dfs_status cli_meta(int argc, char **argv);
-enum dfs_status cli_lost(int argc, char **argv);
-enum dfs_status cli_sessions(int argc, char **argv);
-enum dfs_status cli_config(int argc, char **argv);
-enum dfs_status cli_features(int argc, char **argv);
-enum dfs_status cli_local(int argc, char **argv);
-enum dfs_status cli_ca(int argc, char **argv);
-enum dfs_status cli_cluster(int argc, char **argv);
-enum dfs_status cli_control(int argc, char **argv);
-enum dfs_status cli_node_join(int argc, char **argv);
-enum dfs_status cli_mount(int argc, char **argv);
-enum dfs_status cli_umount(int argc, char **argv);
-
 /* What the process is doing, for messages. */
 struct cli_running {
-    const struct cli_command *command; /* NULL: none has read its options */
+    const struct cli_command *command; /* NULL: none has started */
     const char *absent;                /* explains NOT_FOUND; may be NULL */
 };
 struct cli_running *cli_running(void);
-
-/* Options ---------------------------------------------------------------------------------------------------------- */
-
-/* Every command's list ends with these options. */
-enum { CLI_OPTION_PROFILE, CLI_OPTION_JSON, CLI_OPTION_HELP, CLI_OPTIONS_COMMON };
-#define CLI_OPTIONS \
-    {"profile", 0, "FILE", "client profile; default: $DFS_PROFILE, then ~/.config/dfs/profile.json"}, \
-        {"json", 0, NULL, "print the result as JSON"}, {"help", 'h', NULL, "show this help"}
-
-/* Linux users type it out of habit, and would otherwise get the help. */
-#define CLI_OPTION_HUMAN {"human-readable", 'h', NULL, "no effect: sizes always have units"}
-
-/* The option --parallel of the commands that move files; cli_read_parallel reads its value. */
-#define CLI_OPTION_PARALLEL \
-    {"parallel", 0, "N", "number of blocks to transfer concurrently; default: the profile's setting"}
 
 struct cli_session {
     struct dfs_profile profile;
@@ -136,45 +71,16 @@ struct cli {
     char **operands; /* without the name of a subcommand */
     int operands_count;
     struct cli_session session; /* see cli_connect */
-    struct dfs_options options;
-    const char *subcommand; /* as the table spells it, once all options are read; "": none */
-    uint32_t given;         /* a bit for each position in the list of options */
-    char program[48];       /* "dfs: put" */
     const char *profile;
     bool json;
     int64_t parallel;     /* overrides the profile's setting; 0: not given */
     dfs_time_ns deadline; /* mono: requests fail then, with the cause. 0: the usual timeouts */
 };
 
-/* The subcommand of `dfs meta`, whose options have been read. */
-enum dfs_status cli_meta_leader(const struct cli *cli);
+/* Operands --------------------------------------------------------------------------------------------------------- */
 
-/* `list` ends with CLI_OPTIONS. */
-void cli_options_init(struct cli *cli, const char *command, const struct dfs_option *list, size_t count);
-
-/* Like dfs_options_next, but handles the common options itself. Returns DFS_OPTIONS_END, DFS_OPTIONS_BAD, or the
- * position of an option of this command. --help prints the help and ends the process. For a group, DFS_OPTIONS_END also
- * means that the first argument, if any, is a subcommand to which all given options apply. */
-int cli_options_next(struct cli *cli, int argc, char **argv);
-bool cli_is(const struct cli *cli, const char *subcommand);
-
-/* Prints "dfs: COMMAND: ..." and returns exit code 2. */
+/* Prints "dfs: COMMAND: ..." and returns BAD_USAGE. */
 enum dfs_status cli_bad_usage(const struct cli *cli, const char *format, ...) __attribute__((format(printf, 2, 3)));
-
-/* These read the value of the option that was found last, whose name is `option`. They return -1, or the exit code
- * after printing what is wrong. */
-enum dfs_status cli_read_version(const struct cli *cli, const char *option, uint64_t *ret_version);
-/* Finds the value among `words`, such as "sync|async", and returns its position. */
-enum dfs_status cli_read_word(const struct cli *cli, const char *option, const char *words, int *ret_word);
-/* Reads a local time as cli_time prints it, or a duration before now. */
-enum dfs_status cli_read_time(const struct cli *cli, const char *option, uint64_t *ret_ms);
-/* Reads a local time, which may be before 1970. */
-enum dfs_status cli_read_mtime(const struct cli *cli, const char *option, uint64_t *ret_ns);
-/* Reads --parallel N into `parallel`. */
-enum dfs_status cli_read_parallel(struct cli *cli);
-
-/* Returns -1 when there are from min to max arguments, otherwise the exit code. `what` names them: "a path". */
-enum dfs_status cli_check_arguments(const struct cli *cli, int min, int max, const char *what);
 
 /* For operands whose number depends on the options. `what`: "argument PATH". Both return BAD_USAGE. */
 enum dfs_status cli_refuse_missing(const struct cli *cli, const char *what);
@@ -190,18 +96,17 @@ const char *cli_path(const char *typed);
 /* The path without empty components and ".", and with ".." followed. */
 void cli_nearest_path(const char *path, char ret_near[DFS_PATH_BYTES_MAX + 1]);
 
-/* Like cli_path, but checks that it is a valid path. Returns -1, or the exit code after printing the nearest valid
- * path. */
+/* Like cli_path, but checks that it is a valid path. A refusal names the nearest valid path. */
 enum dfs_status cli_take_path(const struct cli *cli, const char *typed, const char **ret_path);
 
-/* Reads the path of a folder, "" for the whole cluster: "a", "/a/" and "a/" are the same. Returns as cli_take_path. */
+/* Reads the path of a folder, "" for the whole cluster: "a", "/a/" and "a/" are the same. */
 enum dfs_status cli_take_folder(const struct cli *cli, const char *typed, char ret_folder[DFS_PATH_BYTES_MAX + 1]);
 
 /* The same for whatever may have attributes. A file and a folder may have the same path: a '/' at the end says that the folder is meant, and stays. */
 enum dfs_status cli_take_entry(const struct cli *cli, const char *typed, char ret_path[DFS_PATH_BYTES_MAX + 2]);
 
-/* Commands that cannot be undone, or change much, ask first. Returns -1 when that is possible or not needed (`yes`),
- * otherwise the exit code: there is no terminal to ask on. `what`: "this removes files". */
+/* Commands that cannot be undone, or change much, ask first. This refuses if there is no terminal to
+ * ask on, unless `yes` is set. `what`: "this removes files". */
 enum dfs_status cli_can_ask(const struct cli *cli, bool yes, const char *what);
 /* Prints the question and reads the answer. No session may be open, so that Ctrl-C ends the program. */
 bool cli_ask(const char *question);
@@ -227,8 +132,8 @@ void cli_job_done(void *ctx, struct dfs_result *result);
 /* Opens cli->session with a login, unless it is open. The driver closes it. A failure is printed, and begins with `what`. */
 enum dfs_status cli_connect(struct cli *cli, const char *what);
 
-/* Reads the profile; connects to nothing yet. With `wants_token`, the session logs in as the profile says when that is needed. Returns 0, or the exit code
- * after printing a failure, which begins with `what` ("PUT a/b"). */
+/* Reads the profile; connects to nothing yet. With `wants_token`, the session logs in as the profile says when that is needed.
+ * A failure is printed, and begins with `what` ("PUT a/b"). */
 enum dfs_status cli_session_open(struct cli_session *session, const struct cli *cli, bool wants_token,
                                  const char *what);
 /* The same with an account that the caller has filled in, and closes. It prints nothing. */
@@ -244,15 +149,14 @@ void cli_session_leave(struct cli_session *session, struct cli_job *job);
 
 void cli_session_wait(struct cli_session *session, struct cli_job *job);
 
-/* The same, and prints a failure as "dfs: WHAT: STATUS: text". Returns the exit code. */
+/* The same, and prints a failure as "dfs: WHAT: STATUS: text". */
 enum dfs_status cli_session_end(struct cli_session *session, struct cli_job *job, const char *what);
 
 /* Looks for a folder. OK: it is there. NOT_FOUND: it is not. */
 struct dfs_fault cli_session_find_folder(struct cli_session *session, const char *path);
 
-/* For a prefix that has matched nothing: warns or fails, unless it names an empty directory. Returns the exit code. */
+/* For a prefix that has matched nothing: warns or fails, unless it names an empty directory. */
 enum dfs_status cli_session_unmatched(struct cli_session *session, const char *prefix, bool must_exist);
-#define CLI_OPTION_MUST_EXIST {"must-exist", 0, NULL, "fail if nothing matches PREFIX, instead of printing a warning"}
 
 /* Begins a command for which the library has no function, or no result. `take`, which may be NULL, gets the answer; it must not use the session. */
 void cli_session_start(struct cli_session *session, struct cli_job *job, enum dfs_client_command code,
@@ -273,7 +177,7 @@ void cli_session_keep_login(struct cli_session *session);
 
 /* Printing --------------------------------------------------------------------------------------------------------- */
 
-/* Prints "dfs: WHAT: STATUS: text" and returns the exit code. A first word of WHAT in capitals, which names a request, is
+/* Prints "dfs: WHAT: STATUS: text" and returns the status. A first word of WHAT in capitals, which names a request, is
  * replaced by the running command. */
 enum dfs_status cli_fail(const char *what, enum dfs_status status, const char *words);
 /* The text of the last such failure, or "". */

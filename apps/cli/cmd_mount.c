@@ -19,11 +19,12 @@
 /* mount(8) looks for it in /sbin, so packages have it there. In a build folder it stands beside `dfs`. */
 static const char *const places[] = {"mount.dfs", "../sbin/mount.dfs"};
 
-enum dfs_status cli_mount(int argc, char **argv)
+static enum dfs_status run_mount(struct cli *cli)
 {
     static char name[] = "mount.dfs";
+    char **argv = cli->operands - 1;
 
-    for (int i = 1; i < argc; i++)
+    for (int i = 1; i <= cli->operands_count; i++)
         if (strcmp(argv[i], "--help") == 0 || strcmp(argv[i], "-h") == 0) {
             mount_options_help();
             return DFS_OK;
@@ -40,6 +41,8 @@ enum dfs_status cli_mount(int argc, char **argv)
     (void)fprintf(stderr, "dfs: mount: cannot run mount.dfs: %s; install the package dfs-mount\n", strerror(errno));
     return DFS_IO;
 }
+
+CLI_COMMAND(mount, run_mount, .is_raw = true);
 
 /* dfs umount ------------------------------------------------------------------------------------------------------- */
 

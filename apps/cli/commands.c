@@ -5,74 +5,9 @@
 #include <stdio.h>
 #include <string.h>
 
-/* The functions of the commands that are not declared yet. */
-[[gnu::weak]] enum dfs_status cli_bench(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_ca(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_chmod(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_chown(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_cluster(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_config(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_control(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_cp(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_df(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_du(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_explain(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_features(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_fsck(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_get(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_group(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_host_list(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_host_reconnect(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_host_remove(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_host_token(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_join(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_ln(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_local(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_login(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_logout(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_lost(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_ls(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_meta(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_mirror(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_mkdir(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_mount(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_mv(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_node_drain(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_node_forget(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_node_join(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_node_list(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_node_safe_to_stop(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_node_undrain(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_put(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_quota(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_rebalance(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_replication(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_restore(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_rm(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_rmdir(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_sessions(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_set(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_snapshot_create(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_snapshot_delete(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_snapshot_diff(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_snapshot_du(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_snapshot_keep(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_snapshot_list(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_snapshot_release(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_snapshot_restore(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_snapshot_schedule(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_stat(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_status(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_storage(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_touch(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_trash(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_umount(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_versions(int argc, char **argv);
-[[gnu::weak]] enum dfs_status cli_whoami(int argc, char **argv);
-
 #define HEADING(text)
 #define GROUP(...)
-#define COMMAND(symbol, ...) [[gnu::weak]] extern const struct cli_handler cli_##symbol##_handler;
+#define COMMAND(symbol, ...) extern const struct cli_handler cli_##symbol##_handler;
 #include "apps/cli/commands.def"
 #undef HEADING
 #undef GROUP
@@ -168,11 +103,6 @@ const struct cli_command *cli_find_subcommand(const struct cli_command *group, c
     return NULL;
 }
 
-bool cli_has_option(const struct cli_command *subcommand, const char *name)
-{
-    return subcommand->options != NULL && dfs_words_find(subcommand->options, name) >= 0;
-}
-
 struct dfs_why cli_suggest_command(const struct cli_command *group, const char *word)
 {
     const char *names[COUNT];
@@ -238,22 +168,15 @@ static void print_subcommands(const struct cli_command *group)
     (void)printf("For the options of a subcommand, see dfs %s SUBCOMMAND --help.\n", group->name);
 }
 
-void cli_print_help(const struct cli_command *command, const struct dfs_option *list, size_t count, size_t common)
+void cli_print_help(const struct cli_command *command, const struct dfs_option *list, size_t count)
 {
-    const bool shares_list = is_subcommand(command) && command->run == NULL && command->handler == NULL;
-    struct dfs_option own[DFS_OPTIONS_MAX];
-    size_t own_count = 0;
-
     (void)printf("usage: dfs %s%s%s\n%s\n\n", command->name, command->usage[0] != '\0' ? " " : "", command->usage,
                  command->help);
     if (cli_is_group(command)) {
         print_subcommands(command);
         return;
     }
-    for (size_t i = 0; i < count; i++)
-        if (!shares_list || i + common >= count || cli_has_option(command, list[i].name))
-            own[own_count++] = list[i];
-    dfs_options_help(own, own_count);
+    dfs_options_help(list, count);
     if (command->note != NULL)
         (void)printf("\n%s\n", command->note);
 }

@@ -6,26 +6,19 @@
 #include "core/base/status.h"
 #include "core/conf/words.h"
 
-/*
- * A subcommand follows its group in the table, and its name has two words. Either it has a function of its own, or the
- * group's function runs it, with those of the group's options that `options` names.
- */
+/* A row of commands.def. A subcommand follows its group, and its name has two words. */
 struct cli_command {
-    const struct cli_handler *handler; /* nullptr: a group that has no use of its own */
+    const struct cli_handler *handler; /* nullptr: a group */
     const char *name;                  /* "put", "node drain" */
     const char *usage;                 /* what follows "dfs NAME " */
     const char *help;
-    enum dfs_status (*run)(int argc, char **argv); /* argv[0] is the last word of the name; returns the exit code */
-    const char *absent;                            /* explains NOT_FOUND; NULL: the status's own text */
+    const char *absent; /* explains NOT_FOUND; NULL: the status's own text */
     bool refuses_empty; /* an empty argument, as from an unset variable, would mean the whole cluster */
     bool needs_login;   /* it talks to data or auth servers, so root on a control host needs one too */
     const char *note;   /* ends its help; may be NULL */
 
     /* Of a group. */
-    const char *fallback; /* the subcommand if none is given; NULL: one is required; "": the group has a use itself */
-
-    /* Of a subcommand without a function: long names with bars between them; NULL: none. */
-    const char *options;
+    const char *fallback; /* the subcommand if none is given; NULL: one is required */
 };
 
 /* These return NULL if there is none. */
@@ -39,14 +32,12 @@ const struct cli_command *cli_find_subcommand(const struct cli_command *group, c
 const struct cli_command *cli_group_of(const struct cli_command *command);
 bool cli_is_group(const struct cli_command *command);
 const char *cli_last_word(const struct cli_command *command);
-bool cli_has_option(const struct cli_command *subcommand, const char *name);
 
 /* What follows "unknown command" in a message. `group` NULL: among the commands. */
 struct dfs_why cli_suggest_command(const struct cli_command *group, const char *word);
 
-/* These print to standard output. `list` has all options that the command's function reads, and ends with the
- * `common` ones that every command accepts. */
+/* These print to standard output. */
 void cli_print_overview(void);
-void cli_print_help(const struct cli_command *command, const struct dfs_option *list, size_t count, size_t common);
+void cli_print_help(const struct cli_command *command, const struct dfs_option *list, size_t count);
 
 #endif

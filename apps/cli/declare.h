@@ -77,6 +77,7 @@ struct cli_handler {
 
     const char *required[CLI_REQUIRED_MAX]; /* each operand as it follows "missing ": "argument PATH" */
     int optional;                           /* so many more may follow, or CLI_ANY */
+    bool is_raw; /* every word is an operand, also --help, because another program reads them */
 };
 
 /*

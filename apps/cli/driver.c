@@ -130,7 +130,7 @@ static enum dfs_status show_help(struct parser *parser)
 
     while (next_option(parser) != DFS_OPTIONS_END)
         continue;
-    cli_print_help(parser->named, parser->forms.at, parser->forms.count, COMMON_COUNT);
+    cli_print_help(parser->named, parser->forms.at, parser->forms.count);
     if (is_letter && parser->options.arguments_count > 0)
         return cli_bad_usage(parser->cli, "-h only shows the help; nothing was done");
     return DFS_OK;
@@ -208,6 +208,13 @@ static enum dfs_status check_operands(const struct cli *cli, const struct cli_ha
 
 /* Running it ------------------------------------------------------------------------------------------------------- */
 
+struct cli_running *cli_running(void)
+{
+    static struct cli_running running;
+
+    return &running;
+}
+
 static enum dfs_status refuse_subcommand(const struct cli *cli, const struct cli_command *group)
 {
     const struct cli named = {.command = group};
@@ -223,6 +230,12 @@ static enum dfs_status parse_and_run(struct parser *parser, void *given)
     struct cli *cli = parser->cli;
     const bool lacks_subcommand = parser->named->handler == nullptr;
     bool wants_help;
+
+    if (parser->handler->is_raw) {
+        cli->operands = parser->argv + 1;
+        cli->operands_count = parser->argc - 1;
+        return parser->handler->run(cli, given);
+    }
     enum dfs_status status = read_options(parser, given, &wants_help);
 
     if (status != DFS_OK)
@@ -258,18 +271,6 @@ static enum dfs_status run_named(const struct cli_command *named, int argc, char
     return status;
 }
 
-/* Until all commands are declared. */
-static enum dfs_status run_undeclared(const struct cli_command *command, int argc, char **argv)
-{
-    const struct cli_command *subcommand = argc > 1 ? cli_find_subcommand(command, argv[1]) : nullptr;
-
-    if (subcommand != nullptr && subcommand->handler != nullptr)
-        return run_named(subcommand, argc - 1, argv + 1);
-    if (subcommand != nullptr && subcommand->run != nullptr)
-        return subcommand->run(argc - 1, argv + 1);
-    return command->run(argc, argv);
-}
-
 enum dfs_status cli_run(int argc, char **argv)
 {
     struct dfs_options options = {.program = "dfs", .list = common, .count = COMMON_COUNT, .stops_early = true};
@@ -291,11 +292,6 @@ enum dfs_status cli_run(int argc, char **argv)
         (void)fprintf(stderr, "dfs: unknown command \"%s\"%s\n", dfs_quote_text(argv[0]).text,
                       cli_suggest_command(nullptr, argv[0]).text);
         return DFS_BAD_USAGE;
-    }
-    for (const struct cli_command *row = cli_is_group(command) ? command + 1 : command; row != nullptr;
-         row = cli_next_subcommand(row)) {
-        if (row->handler == nullptr)
-            return run_undeclared(command, argc, argv);
     }
     const struct cli_command *subcommand = take_subcommand(command, &argc, &argv);
 

@@ -8,7 +8,7 @@ import sys
 import harness
 from harness import Cluster, expect, program, run
 
-COVERS = ["apps/cli/commands.*", "apps/cli/parse.c", "apps/cli/cli.c", "apps/cli/files/*", "apps/options/*"]
+COVERS = ["apps/cli/commands.*", "apps/cli/driver.c", "apps/cli/cli.c", "apps/cli/files/*", "apps/options/*"]
 TIER = "gate"
 
 LISTED = re.compile(r"^  ([a-z][a-z-]*) ", re.MULTILINE)

@@ -346,12 +346,3 @@ static enum dfs_status write_scenario(struct cli *cli)
 }
 
 CLI_COMMAND(cluster_scenario, write_scenario, .optional = 1);
-
-enum dfs_status cli_cluster_scenario(const struct cli *cli)
-{
-    struct cli own = {.command = cli->command, .profile = cli->profile};
-    const enum dfs_status status = write_scenario(&own);
-
-    cli_session_close(&own.session);
-    return status;
-}

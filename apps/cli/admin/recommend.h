@@ -6,10 +6,6 @@
 
 #include "apps/cli/cli.h"
 
-/* The option --recommended of the commands that create a cluster. */
-#define CLI_OPTION_RECOMMENDED \
-    {"recommended", 0, NULL, "pin the defaults of a new cluster, so that meta.json cannot change them"}
-
 /* Asks the leader, as an administrator. *ret_rows is an array with an object for each recommendation, as printed by
  * dfs config recommend --json; the caller releases it, also after a failure. */
 enum dfs_status cli_recommend_compare(struct cli_session *session, const char *what, json_t **ret_rows);

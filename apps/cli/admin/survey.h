@@ -43,7 +43,4 @@ struct cli_survey {
 enum dfs_status cli_survey_take(struct cli_session *session, const char *what, struct cli_survey *survey);
 void cli_survey_close(struct cli_survey *survey);
 
-/* The subcommand of `dfs cluster`, whose options have been read. */
-enum dfs_status cli_cluster_scenario(const struct cli *cli);
-
 #endif
