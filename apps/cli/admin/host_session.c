@@ -123,11 +123,3 @@ enum dfs_status cli_host_session_administer(const char *directory, dfs_time_ns d
 {
     return begin(directory, (struct manner){.timeouts = 2, .deadline = deadline, .administers = true}, what, session);
 }
-
-enum dfs_status cli_host_servers_read(const char *directory, const char *what, struct cli_session *session,
-                                      json_t **ret_servers)
-{
-    const enum dfs_status rc = cli_host_session_begin(directory, 0, what, session);
-
-    return rc != DFS_OK ? rc : cli_servers_read(session, what, ret_servers);
-}

@@ -24,8 +24,4 @@ enum dfs_status cli_host_session_administer(const char *directory, dfs_time_ns d
 /* The user has named no profile and is not logged in, but may read this control host's configuration. */
 bool cli_host_session_is_default(const struct cli *cli, const char *config_dir);
 
-/* As cli_servers_read, on the host that is configured in `directory`. The caller closes the session in any case. */
-enum dfs_status cli_host_servers_read(const char *directory, const char *what, struct cli_session *session,
-                                      json_t **ret_servers);
-
 #endif

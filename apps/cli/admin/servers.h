@@ -60,16 +60,4 @@ enum dfs_status cli_server_find_running(struct cli_session *session, const char 
 const char *cli_text_of(json_t *object, const char *key);
 uint64_t cli_number_of(json_t *object, const char *key);
 
-/* The same list as JSON -------------------------------------------------------------------------------------------- */
-
-/* As cli_servers_fetch, cli_servers_fetch_quietly and cli_servers_pick, for the result of cli_servers_json. */
-enum dfs_status cli_servers_read(struct cli_session *session, const char *what, json_t **ret_servers);
-json_t *cli_servers_names(struct cli_session *session);
-enum dfs_status cli_server_find(const struct cli_session *session, json_t *servers, const char *what, const char *typed,
-                                json_t **ret_server);
-
-/* A new object that maps ids to labels, and one of those labels, or else `id` itself. */
-json_t *cli_server_labels(json_t *servers);
-const char *cli_server_label(json_t *labels, const char *id);
-
 #endif

@@ -226,9 +226,7 @@ static void print_sealing(const struct dfs_m_properties_done *done)
 
 static void print_blocks(struct cli_session *session, const struct facts *facts)
 {
-    json_auto_t *servers = cli_servers_names(session);
-    json_auto_t *labels = cli_server_labels(servers);
-    char id[DFS_ID_TEXT_BYTES];
+    CLI_SCOPED(cli_servers) servers = cli_servers_fetch_quietly(session);
 
     for (size_t page = 0; page < facts->pages_count; page++) {
         for (uint32_t i = 0; i < facts->pages[page]->blocks_count; i++) {
@@ -236,10 +234,9 @@ static void print_blocks(struct cli_session *session, const struct facts *facts)
 
             (void)printf("  block %" PRIu32 ".%" PRIu32 "  %" PRIu32 " bytes  crc32c %08" PRIx32 " ", block->index,
                          block->generation, block->length_bytes, block->crc32c);
-            for (uint32_t j = 0; j < block->replicas_count; j++) {
-                dfs_id_print(&block->replicas[j].node, id);
-                (void)printf(" %s(%s)", cli_server_label(labels, id), dfs_node_state_name(block->replicas[j].state));
-            }
+            for (uint32_t j = 0; j < block->replicas_count; j++)
+                (void)printf(" %s(%s)", cli_label_of(&servers, &block->replicas[j].node).text,
+                             dfs_node_state_name(block->replicas[j].state));
             (void)printf("\n");
         }
     }

@@ -79,8 +79,9 @@ static bool is_own(const struct removal *removal, json_t *server)
 static enum dfs_status read_heartbeats(struct removal *removal, dfs_time_ns since, bool *ret_is_known)
 {
     const uint64_t waited_ms = (dfs_real_mono() - since) / DFS_MILLISECONDS;
-    json_t *servers = NULL;
-    const enum dfs_status rc = cli_servers_read(&removal->cli->session, WHAT, &servers);
+    CLI_SCOPED(cli_servers) listed = {};
+    const enum dfs_status rc = cli_servers_fetch(&removal->cli->session, WHAT, &listed);
+    json_t *servers = cli_servers_json(&listed);
 
     removal->is_running = false;
     *ret_is_known = true;

@@ -185,14 +185,16 @@ enum dfs_status host_inventory_read(struct cli_session *session, const char *con
     static const struct dfs_m_hosts message;
     struct control_hosts list = {0};
     json_t *services = json_pack("{s:i}", "services_total", 1);
-    json_t *servers = NULL;
+    CLI_SCOPED(cli_servers) listed = {};
     json_t *hosts = json_array();
     enum dfs_status rc = cli_session_do(session, "HOST", DFS_CLIENT_HOSTS, &message, take_list, &list);
 
     if (rc == DFS_OK)
-        rc = cli_servers_read(session, "HOST", &servers);
+        rc = cli_servers_fetch(session, "HOST", &listed);
     if (rc == DFS_OK)
         rc = cli_services_read(session, services);
+    json_t *servers = cli_servers_json(&listed);
+
     add_servers(hosts, servers);
     for (const struct control_host *host = list.at; host < list.at + list.count; host++) {
         char ip[DFS_ADDRESS_TEXT_BYTES];

@@ -29,7 +29,7 @@ struct given {
 };
 
 struct order {
-    const struct cli *cli;
+    struct cli *cli;
     struct given given;
 };
 
@@ -333,40 +333,34 @@ static enum dfs_status renew(struct cli *cli)
 /* Data servers with the end of their certificates, as metadata sees them on its connections. */
 static enum dfs_status list(const struct order *order)
 {
-    struct cli_session session;
-    json_t *servers = NULL;
-    json_t *server;
-    size_t i;
-    enum dfs_status rc;
+    struct cli *cli = order->cli;
+    CLI_SCOPED(cli_servers) servers = {};
+    enum dfs_status status;
 
-    if (order->given.config != NULL) {
-        char *directory = dfs_path_beside(order->given.config, ".");
+    if (order->given.config != nullptr) {
+        CLI_OWNED char *directory = dfs_path_beside(order->given.config, ".");
 
-        rc = cli_host_servers_read(directory, "CERTIFICATES", &session, &servers);
-        dfs_free(directory);
-    } else if ((rc = cli_session_open(&session, order->cli, true, "CERTIFICATES")) == DFS_OK) {
-        rc = cli_servers_read(&session, "CERTIFICATES", &servers);
+        status = cli_host_session_begin(directory, 0, "CERTIFICATES", &cli->session);
     } else {
-        return rc;
+        status = cli_connect(cli, "CERTIFICATES");
     }
-    if (rc == DFS_OK && order->cli->json) {
-        cli_print_json(json_incref(servers));
-    } else if (rc == DFS_OK) {
-        json_t *labels = cli_server_labels(servers);
-
-        json_array_foreach(servers, i, server)
-        {
-            char end[CLI_TIME_BYTES];
-
-            (void)printf("%-22s  %-11s  certificate valid until %s\n",
-                         cli_server_label(labels, cli_text_of(server, "node")), cli_text_of(server, "state"),
-                         cli_time(cli_number_of(server, "certificate_ends_ms"), end));
-        }
-        json_decref(labels);
+    if (status == DFS_OK)
+        status = cli_servers_fetch(&cli->session, "CERTIFICATES", &servers);
+    if (status != DFS_OK)
+        return status;
+    if (cli->json) {
+        cli_print_json(cli_servers_json(&servers));
+        return DFS_OK;
     }
-    json_decref(servers);
-    cli_session_close(&session);
-    return rc;
+    for (size_t i = 0; i < servers.count; i++) {
+        const struct dfs_w_server *record = servers.at[i].record;
+        char end[CLI_TIME_BYTES];
+
+        (void)printf("%-22s  %-11s  certificate valid until %s\n", cli_label_of(&servers, &record->node).text,
+                     dfs_node_state_name((enum dfs_node_state)record->state),
+                     cli_time(record->certificate_ends_ms, end));
+    }
+    return DFS_OK;
 }
 
 /* The command line ------------------------------------------------------------------------------------------------- */

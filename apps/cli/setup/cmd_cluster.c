@@ -442,15 +442,15 @@ static enum dfs_status init_host(struct plan *plan)
 /* dfs cluster token ------------------------------------------------------------------------------------------------ */
 
 /* Warns if some blocks have no replica on another server. A leader that cannot tell must not prevent a replacement. */
-static bool warn_of_last_replicas(struct cli_session *session, const char *id, const char *name)
+static bool warn_of_last_replicas(struct cli_session *session, const struct dfs_id *node, const char *name)
 {
-    struct dfs_w_member member;
+    struct dfs_w_member member = {.node = *node};
     CLI_OWNED struct dfs_m_without_page *page = nullptr;
     uint64_t nowhere_else = 0;
-    enum dfs_status rc = dfs_id_parse(id, &member.node) ? DFS_OK : DFS_NOT_FOUND;
+    enum dfs_status rc = DFS_OK;
 
     session->quiet = true;
-    for (bool has_more = rc == DFS_OK; has_more; has_more = page->next != 0 && session->interrupts == 0) {
+    for (bool has_more = true; has_more; has_more = page->next != 0 && session->interrupts == 0) {
         const struct dfs_m_without ask = {.nodes = &member, .nodes_count = 1, .next = page != nullptr ? page->next : 0};
 
         rc = cli_call_without(session, "cluster token", &ask, &page);
@@ -473,16 +473,18 @@ static enum dfs_status find_replaced(const struct plan *plan, char ret_id[DFS_ID
                                      bool *ret_has_last_replicas)
 {
     struct cli_session session;
-    json_t *servers = NULL;
-    json_t *server = NULL;
-    enum dfs_status rc = cli_host_servers_read(plan->config_dir, "cluster token", &session, &servers);
+    CLI_SCOPED(cli_servers) servers = {};
+    const struct cli_server *server = nullptr;
+    enum dfs_status rc = cli_host_session_begin(plan->config_dir, 0, "cluster token", &session);
 
     if (rc == DFS_OK)
-        rc = cli_server_find(&session, servers, "cluster token", plan->given.replace, &server);
+        rc = cli_servers_fetch(&session, "cluster token", &servers);
     if (rc == DFS_OK)
-        (void)snprintf(ret_id, DFS_ID_TEXT_BYTES, "%s", cli_text_of(server, "node"));
-    *ret_has_last_replicas = rc == DFS_OK && warn_of_last_replicas(&session, ret_id, plan->given.replace);
-    json_decref(servers);
+        rc = cli_servers_pick(&session, &servers, "cluster token", plan->given.replace, &server);
+    if (rc == DFS_OK)
+        memcpy(ret_id, server->id, DFS_ID_TEXT_BYTES);
+    *ret_has_last_replicas =
+        rc == DFS_OK && warn_of_last_replicas(&session, &server->record->node, plan->given.replace);
     cli_session_close(&session);
     return rc;
 }
