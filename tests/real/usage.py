@@ -19,7 +19,9 @@ USAGE = (
     ("dfs putt x y", 'dfs: unknown command "putt"; did you mean "put"?'),
     ("dfs cat x", 'dfs: unknown command "cat"; to print a file, run: dfs get PATH -'),
     ("dfs node", "dfs: node: missing subcommand; usage: dfs node list|drain|safe-to-stop|... [NAME]"),
-    ("dfs node --json list", 'dfs: node: put the options after "list"'),
+    ("dfs --nosuch ls", 'dfs: unknown option --nosuch; see --help'),
+    ("dfs --json", "dfs: missing command; see dfs --help"),
+    ("dfs rebalance -n --stop", "dfs: rebalance: --dry-run and --stop contradict each other; give only one of them"),
     ("dfs put", "dfs: put: missing argument LOCAL; usage: dfs put LOCAL... PATH"),
     ("dfs put x", "dfs: put: missing argument PATH; usage: dfs put LOCAL... PATH"),
     ("dfs put --bloc-size 4MB x y", "dfs: put: unknown option --bloc-size; did you mean --block-size?"),
@@ -55,7 +57,7 @@ USAGE = (
     ("dfs stat --version 0 x", 'dfs: stat: --version: invalid version "0"; see dfs versions PATH'),
     ("dfs df x y", 'dfs: df: unexpected argument "y"; usage: dfs df [PATH]'),
     ("dfs local upp", 'dfs: local: unknown command "upp"; did you mean "up"?'),
-    ("dfs local up --data 0", "dfs: local: --data: 0 must be from 1 to 64"),
+    ("dfs local up --data 0", "dfs: local up: --data: 0 must be from 1 to 64"),
     ("dfs lost", "dfs: lost: missing subcommand; usage: dfs lost ls|rm [MARK]"),
     ("dfs lost rmm", 'dfs: lost: unknown command "rmm"; did you mean "rm"?'),
     ("dfs lost rm", "dfs: lost rm: missing argument MARK (see dfs lost ls); usage: dfs lost rm MARK [--yes]"),
@@ -103,6 +105,16 @@ def test_usage():
         expect(code == 2, f"{words}: exit {code}: {text}")
         expect(out == b"" and text.count("\n") == 1 and text.startswith(first + ": "), f"{words}: not one line: {text}")
         expect(line is None or text == line + "\n", f"{words}:\n  expected {line}\n  got      {text}")
+
+
+def test_common_options_may_stand_anywhere():
+    """A value that is also the name of a command is still taken for a value."""
+    for profile in ("/nonexistent/other.json", "node", "list"):
+        for at in range(3):
+            words = ["node", "list"]
+            words[at:at] = ["--json", "--profile", profile]
+            code, _, err = run(program("dfs"), *words, env={"DFS_PROFILE": "/nonexistent/profile.json"})
+            expect(code == 2 and err.startswith(f"dfs: {profile}: No such".encode()), f"{words}: exit {code}: {err!r}")
 
 
 def test_help_lists_only_accepted_options():

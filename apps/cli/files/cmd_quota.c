@@ -156,14 +156,13 @@ static enum dfs_status set(struct cli *cli, const struct quota *given)
     char path[DFS_PATH_BYTES_MAX + 1];
 
     if (!given->bytes.is_given && !given->files.is_given && !given->links.is_given && !given->trash.is_given)
-        return cli_bad_usage(cli, "set needs --size, --files, --trash or --links");
+        return cli_bad_usage(cli, "missing option --size, --files, --trash or --links");
     if (given->trash.is_given && given->of_account)
         return cli_bad_usage(cli, "--trash is for directories; an account's --size includes its trash");
     if (given->links.is_given && !given->of_account)
         return cli_bad_usage(cli, "--links needs --account; in a directory, --files counts every hard link");
     if (cli->operands_count != 1 || cli->operands[0][0] == '\0')
-        return cli_bad_usage(cli, "%s needs one directory (/ for the whole cluster), or --account NAME",
-                             cli_last_word(cli->command));
+        return cli_bad_usage(cli, "expected one directory (/ for the whole cluster), or --account NAME");
     if (given->of_account)
         return change(cli, DFS_OF_ACCOUNT, cli->operands[0], given);
     const enum dfs_status status = cli_take_folder(cli, cli->operands[0], path);
