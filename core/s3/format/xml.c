@@ -90,7 +90,10 @@ struct s3_xml *s3_xml_new(const char *root, uint64_t salt, s3_xml_visit visit, v
 
     *xml = (struct s3_xml){.parser = XML_ParserCreate("UTF-8"), .root = root, .visit = visit, .ctx = ctx};
     DFS_ASSERT(xml->parser != NULL);
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"       /* Debian 12 and 13 lack its successor */
     (void)XML_SetHashSalt(xml->parser, (unsigned long)salt | 1); /* with 0, expat would ask the system for one */
+#pragma GCC diagnostic pop
     XML_SetUserData(xml->parser, xml);
     XML_SetElementHandler(xml->parser, on_start, on_end);
     XML_SetCharacterDataHandler(xml->parser, on_text);
