@@ -52,7 +52,7 @@ static enum dfs_status ask_page(struct cli_session *session, const struct dfs_m_
 
 static enum dfs_status fetch_labels(struct cli_session *session, struct listing *listing)
 {
-    for (int polls = 0; polls < COUNT_POLLS && session->interrupts == 0; polls++) {
+    for (int polls = 1;; polls++) {
         struct dfs_m_storage ask = {.action = DFS_STORAGE_LIST, .path = dfs_text_of("")};
 
         listing_close(listing);
@@ -63,12 +63,10 @@ static enum dfs_status fetch_labels(struct cli_session *session, struct listing 
                 return status;
             ask.next = listing->page->next;
         } while (ask.next != 0);
-        if (!listing->is_counting)
-            break;
+        if (!listing->is_counting || polls == COUNT_POLLS || session->interrupts > 0)
+            return DFS_OK;
         (void)usleep(COUNT_POLL_US);
     }
-    DFS_ASSERT(listing->page != nullptr); /* an interrupt is noticed only during a call */
-    return DFS_OK;
 }
 
 /* Printing --------------------------------------------------------------------------------------------------------- */
