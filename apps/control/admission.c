@@ -172,6 +172,8 @@ static enum dfs_status check_release(struct request *request)
     struct control_members members;
     struct control_etcd etcd;
 
+    if (joining.series == 0) /* that host has no usable etcd, and has better advice of its own */
+        return DFS_OK;
     if (control_find_etcd(&etcd, NULL) != DFS_OK)
         return REQUEST_REFUSE(request, DFS_REFUSED, "%s has no usable etcd; install it there", request->local->name);
     etcd_admin_observe(request->local, &request->hosts, &members, NULL);
