@@ -299,7 +299,9 @@ uint32_t sim_command_workers(uint32_t most)
 {
     const long count = sysconf(_SC_NPROCESSORS_ONLN);
 
-    return count<1 ? 1 : count>(long) most ? most : (uint32_t)count;
+    if (count < 1)
+        return 1;
+    return count > (long)most ? most : (uint32_t)count;
 }
 
 int sim_command_flush(int code)
