@@ -181,13 +181,8 @@ static enum dfs_status ask_leader(struct agent *agent)
 /* A restore gives the host at this address a new identity. Of its reply, only this host's revocation counts. */
 static bool is_revoked_by_successor(struct control_route route)
 {
-    json_t *reply = NULL;
-
     route.node = NULL;
-    const enum dfs_status status = control_ask(&route, json_pack("{s:s}", "verb", "state"), &reply, NULL);
-
-    json_decref(reply);
-    return status == DFS_FENCED;
+    return control_ask_state(&route, nullptr, nullptr, nullptr) == DFS_FENCED;
 }
 
 /* A stored list may lack the revoked identities of its revision. */
@@ -215,29 +210,26 @@ static enum dfs_status ask_peer(struct agent *agent, const struct control_host *
 {
     const struct control_route route = control_route_to(&agent->local, peer);
     const struct dfs_addr present = search_own_address(own, &route.to);
-    struct control_hosts hosts;
-    json_t *reply = NULL;
+    const struct control_address_text address = control_address_text(present);
+    CONTROL_SCOPED(state_reply) reply = {};
     uint32_t highest = 0;
-    enum dfs_status status =
-        agent->local.is_witness ? DFS_OK : data_secrets_highest(&agent->local, &highest, &agent->why);
+    enum dfs_status status = DFS_OK;
 
-    if (status == DFS_OK)
-        status = control_ask(&route,
-                             json_pack("{s:s, s:i, s:s, s:o}", "verb", "state", "highest_secret", (int)highest,
-                                       "obstacle", agent->obstacle.words, "address", control_address_json("", present)),
-                             &reply, &agent->why);
+    if (!agent->local.is_witness && (status = data_secrets_highest(&agent->local, &highest, &agent->why)) != DFS_OK)
+        return status;
+    const struct control_state_request ask = {
+        .address = address.text, .highest_secret = {true, highest}, .obstacle = agent->obstacle.words};
+
+    status = control_ask_state(&route, &ask, &reply, &agent->why);
     agent->is_removed |= status == DFS_FENCED || (status == DFS_UNREACHABLE && is_revoked_by_successor(route));
-    const bool has_list = status == DFS_OK && control_hosts_from_json(json_object_get(reply, "list"), &hosts);
-
-    if (has_list && is_newer(&hosts, &agent->hosts))
-        status = adopt(agent, &hosts);
-    if (has_list && status == DFS_OK)
-        status = compare_addresses(agent, &hosts, &present);
-    if (status == DFS_OK && !agent->local.is_witness && json_object_get(reply, "secrets") != NULL)
-        status = data_secrets_append(&agent->local, control_text(reply, "secrets"), &agent->why);
-    if (control_text(reply, "etcd_finding")[0] != '\0')
-        dfs_why_set(&agent->other_etcd, "on %s, %s", peer->name, control_text(reply, "etcd_finding"));
-    json_decref(reply);
+    if (status == DFS_OK && is_newer(&reply.list, &agent->hosts))
+        status = adopt(agent, &reply.list);
+    if (status == DFS_OK)
+        status = compare_addresses(agent, &reply.list, &present);
+    if (status == DFS_OK && !agent->local.is_witness && reply.secrets[0] != '\0')
+        status = data_secrets_append(&agent->local, reply.secrets, &agent->why);
+    if (reply.etcd_finding[0] != '\0')
+        dfs_why_set(&agent->other_etcd, "on %s, %s", peer->name, reply.etcd_finding);
     return status;
 }
 
@@ -378,7 +370,6 @@ static void tend_etcd(struct agent *agent)
 static enum dfs_status announce_start(struct agent *agent)
 {
     enum dfs_status status = DFS_UNAVAILABLE;
-    json_t *reply = NULL;
 
     if (!agent->local.is_witness && dfs_stored_rank(&agent->local.auth).heard_s == 0) {
         dfs_why_set(&agent->why,
@@ -389,9 +380,8 @@ static enum dfs_status announce_start(struct agent *agent)
         const struct control_route route = control_route_to(&agent->local, &agent->hosts.at[i]);
 
         if (control_serves(&agent->hosts.at[i]))
-            status = control_ask(&route, json_pack("{s:s}", "verb", "started"), &reply, &agent->why);
+            status = control_ask_started(&route, nullptr, nullptr, &agent->why);
     }
-    json_decref(reply);
     return status;
 }
 
@@ -459,7 +449,9 @@ static unsigned reconcile(struct agent *agent)
         agent->coordinator = (struct coordinator){0};
     if (is_current || local->is_witness)
         forget_moves(agent);
-    return has_acted ? NEXT_STEP_MS : dfs_real_mono() < agent->busy_until ? BUSY_MS : QUIET_MS;
+    if (has_acted)
+        return NEXT_STEP_MS;
+    return dfs_real_mono() < agent->busy_until ? BUSY_MS : QUIET_MS;
 }
 
 static bool is_idle(const char *directory)

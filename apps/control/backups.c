@@ -172,14 +172,12 @@ static bool is_due(const struct backups *backups, struct attempt next)
 
 static void save_success(struct backups *backups, struct attempt attempt)
 {
+    const struct control_last_backup last = {.began_s = (uint64_t)attempt.at, .subject = attempt.subject};
     struct dfs_why why;
 
     backups->succeeded = attempt;
     backups->pause_ns = 0;
-    if (control_write_json(
-            backups->directory, STATE_FILE,
-            json_pack("{s:I, s:I}", "began_s", (json_int_t)attempt.at, "subject", (json_int_t)attempt.subject),
-            &why) != DFS_OK)
+    if (control_write_json(backups->directory, STATE_FILE, control_write_last_backup(&last), &why) != DFS_OK)
         dfs_log(DFS_LOG_WARNING, "backup", "%s", why.text);
 }
 
@@ -313,12 +311,11 @@ void backups_tend(struct backups *backups)
 struct backups *backups_new(const char *directory)
 {
     struct backups *backups = dfs_alloc_zero(sizeof *backups);
-    json_t *state = control_read_json(directory, STATE_FILE);
+    CONTROL_SCOPED(last_backup) last = control_load_last_backup(directory, STATE_FILE);
 
     backups->directory = directory;
     backups->program = dfs_program_installed_path("dfs");
-    backups->succeeded = (struct attempt){(time_t)control_number(state, "began_s"), control_number(state, "subject")};
-    json_decref(state);
+    backups->succeeded = (struct attempt){(time_t)last.began_s, last.subject};
     return backups;
 }
 

@@ -19,11 +19,12 @@ static void prefer_present(const char *name, bool was_listed, struct dfs_addr *a
         *addr = dfs_address_with_ip_of(*addr, &present);
 }
 
-static enum dfs_status replace_hosts(struct control_local *local, json_t *note, struct dfs_why *ret_why)
+static enum dfs_status replace_hosts(struct control_local *local, const struct control_restored *note,
+                                     struct dfs_why *ret_why)
 {
     struct control_hosts hosts = {0};
     struct dfs_addr addr;
-    enum dfs_status status = dfs_address_resolve(control_text(note, "address"), &addr, ret_why);
+    enum dfs_status status = dfs_address_resolve(note->address, &addr, ret_why);
 
     if (status == DFS_OK)
         status = control_fetch_hosts(local, &hosts, ret_why);
@@ -35,8 +36,8 @@ static enum dfs_status replace_hosts(struct control_local *local, json_t *note, 
                     local->directory);
         return DFS_REFUSED;
     }
-    if (control_name_is_valid(control_text(note, "name")))
-        (void)snprintf(local->name, sizeof local->name, "%s", control_text(note, "name"));
+    if (control_name_is_valid(note->name))
+        (void)snprintf(local->name, sizeof local->name, "%s", note->name);
     hosts.flags = (hosts.flags / CONTROL_GENERATION + 1) * CONTROL_GENERATION;
     prefer_present(local->name, control_find_node(&hosts, &local->node) >= 0, &addr);
     hosts.count = 1;
@@ -46,13 +47,12 @@ static enum dfs_status replace_hosts(struct control_local *local, json_t *note, 
 
 enum dfs_status restored_complete(const char *directory, struct dfs_why *ret_why)
 {
-    json_t *note = control_read_json(directory, CONTROL_RESTORED_FILE);
+    CONTROL_SCOPED(restored) note = control_load_restored(directory, CONTROL_RESTORED_FILE);
     struct control_local local;
     enum dfs_status status = control_local_read(directory, &local, ret_why);
 
     if (status == DFS_OK)
-        status = replace_hosts(&local, note, ret_why);
-    json_decref(note);
+        status = replace_hosts(&local, &note, ret_why);
     /* The host may have been a control host before. */
     if (status == DFS_OK)
         status = control_set_aside(local.etcd_dir.text, ret_why);

@@ -91,22 +91,19 @@ static bool try_address(const struct control_local *local, const struct control_
                         const struct control_host *own, const struct control_host *peer, const struct dfs_addr *addr)
 {
     struct control_route route = control_route_to(local, peer);
-    struct control_hosts theirs;
     struct dfs_addr named;
     struct dfs_why why;
-    json_t *reply = NULL;
+    CONTROL_SCOPED(state_reply) reply = {};
 
     route.to = dfs_address_with_ip_of(route.to, addr);
     const struct dfs_addr present = search_own_address(own, &route.to);
+    const struct control_address_text address = control_address_text(present);
 
-    if (control_ask(&route, json_pack("{s:s, s:o}", "verb", "state", "address", control_address_json("", present)),
-                    &reply, NULL) != DFS_OK)
+    if (control_ask_state(&route, &(struct control_state_request){.address = address.text}, &reply, nullptr) != DFS_OK)
         return false;
-    const bool is_named = dfs_address_resolve(control_text(reply, "address"), &named, NULL) == DFS_OK;
+    const bool is_named = dfs_address_resolve(reply.address, &named, NULL) == DFS_OK;
 
-    if (control_hosts_from_json(json_object_get(reply, "list"), &theirs))
-        search_suggest_all(hosts, &theirs);
-    json_decref(reply);
+    search_suggest_all(hosts, &reply.list);
     if (!is_named)
         search_suggest(&peer->auth_node, addr);
     return control_moves_record(local->directory, own, &present, &why) == DFS_OK && is_named &&

@@ -1,111 +1,102 @@
 #include "apps/control/servers.h"
 
 #include "apps/common/auth/stored_rank.h"
+#include "apps/common/control/record.h"
 #include "apps/common/daemon/line_socket.h"
 #include "apps/common/daemon/orders.h"
 #include "apps/common/own_address.h"
 
 #define PROMOTE_MS 5000
 
-static json_t *read_config(const struct control_local *local, const char *name, struct dfs_why *ret_why)
+static enum dfs_status refuse_unreadable(const struct control_local *local, const char *name, struct dfs_why *ret_why)
 {
-    json_t *config = control_read_json(local->directory, name);
-
-    if (config == NULL)
-        dfs_why_set(ret_why, "%s/%s is unreadable or not valid JSON", local->directory, name);
-    return config;
-}
-
-/* Returns whether that changes the configuration. */
-static bool set_key(json_t *config, const char *key, json_t *take_value)
-{
-    const bool differs = !json_equal(json_object_get(config, key), take_value);
-
-    return json_object_set_new(config, key, take_value) == 0 && differs;
+    dfs_why_set(ret_why, "%s/%s is unreadable or not valid JSON", local->directory, name);
+    return DFS_BAD_CONFIG;
 }
 
 /* The server refuses while it still hears the old primary. A managed one waits for the metadata leader's order. */
 static enum dfs_status promote(const struct control_local *local, struct dfs_why *ret_why)
 {
     struct dfs_conf_text line = {0};
-    enum dfs_status status = dfs_line_socket_ask(local->auth.control, "{\"promote\":{}}", PROMOTE_MS, &line, ret_why);
+    const enum dfs_status status =
+        dfs_line_socket_ask(local->auth.control, "{\"promote\":{}}", PROMOTE_MS, &line, ret_why);
 
     if (status != DFS_OK)
         return status;
-    json_t *reply = json_loadb(line.bytes, line.count, 0, NULL);
+    CONTROL_SCOPED(auth_answer) answer = control_read_auth_answer(json_loadb(line.bytes, line.count, 0, NULL));
 
-    if (json_is_true(json_object_get(reply, "ok"))) {
-        dfs_log(DFS_LOG_INFO, "auth", "this host's auth server is now the primary");
-    } else {
-        dfs_why_set(ret_why, "%s", control_text(reply, "error"));
-        status = DFS_REFUSED;
-    }
-    json_decref(reply);
     dfs_conf_text_close(&line);
-    return status;
+    if (!answer.ok) {
+        dfs_why_set(ret_why, "%s", answer.error);
+        return DFS_REFUSED;
+    }
+    dfs_log(DFS_LOG_INFO, "auth", "this host's auth server is now the primary");
+    return DFS_OK;
 }
 
 enum dfs_status servers_tend_auth(const struct control_local *local, const struct control_hosts *hosts, int own,
                                   struct dfs_why *ret_why)
 {
     const int primary = control_find_flag(hosts, DFS_HOST_PRIMARY);
+    const char *file = "auth.json";
 
     if (control_is(&hosts->at[own], CONTROL_HOST_LEAVING))
         return control_write_text(local->directory, "auth.json" DFS_ORDER_REMOVED, "", ret_why);
-    json_t *config = read_config(local, "auth.json", ret_why);
-    enum dfs_status status = DFS_OK;
+    CONTROL_SCOPED(config) config = control_load_config(local->directory, file);
 
-    if (config == NULL)
-        return DFS_BAD_CONFIG;
-    if (primary == own && json_object_del(config, "follow") == 0) {
-        status = promote(local, ret_why);
-        if (status == DFS_OK)
-            status = control_write_json(local->directory, "auth.json", json_incref(config), ret_why);
+    if (config.source == nullptr)
+        return refuse_unreadable(local, file, ret_why);
+    if (primary == own && json_object_del(config.source, "follow") == 0) {
+        const enum dfs_status status = promote(local, ret_why);
+
+        if (status != DFS_OK)
+            return status;
     } else if (primary != own && primary >= 0 &&
-               set_key(config, "follow", control_address_json("", hosts->at[primary].auth))) {
+               strcmp(config.follow, control_address_text(hosts->at[primary].auth).text) != 0) {
+        (void)json_object_set_new(config.source, "follow", control_address_json("", hosts->at[primary].auth));
         /* A managed server learns the new primary without a restart. */
-        const char *name = dfs_stored_rank(&local->auth).is_managed ? "auth.json" : "auth.json" DFS_ORDER_NEXT;
-
-        status = control_write_json(local->directory, name, json_incref(config), ret_why);
+        if (!dfs_stored_rank(&local->auth).is_managed)
+            file = "auth.json" DFS_ORDER_NEXT;
+    } else {
+        return DFS_OK;
     }
-    json_decref(config);
-    return status;
+    return control_write_json(local->directory, file, json_incref(config.source), ret_why);
 }
 
-static bool advertises_former(json_t *config, const struct control_host *own)
+static bool advertises_former(const char *advertise, const struct control_host *own)
 {
     bool is_former = false;
 
-    for (int i = 0; i < own->former_count; i++) {
-        json_t *former = control_address_json("", dfs_address_with_ip_of(own->meta, &own->former[i]));
-
-        is_former |= json_equal(json_object_get(config, "advertise"), former);
-        json_decref(former);
-    }
-    return is_former;
+    for (int i = 0; i < own->former_count; i++)
+        is_former |=
+            strcmp(advertise, control_address_text(dfs_address_with_ip_of(own->meta, &own->former[i])).text) == 0;
+    return is_former && strcmp(advertise, control_address_text(own->meta).text) != 0;
 }
 
 enum dfs_status servers_tend_meta(const struct control_local *local, const struct control_hosts *hosts, int own,
                                   struct dfs_why *ret_why)
 {
+    const char *file = "meta.json";
+
     /* The server is about to replace the file. */
     if (control_has(local->directory, "meta.json" DFS_ORDER_NEXT))
         return DFS_OK;
-    json_t *config = read_config(local, "meta.json", ret_why);
+    CONTROL_SCOPED(config) config = control_load_config(local->directory, file);
 
-    if (config == NULL)
-        return DFS_BAD_CONFIG;
-    bool has_changed = set_key(config, "auth", control_auth_servers(hosts));
+    if (config.source == nullptr)
+        return refuse_unreadable(local, file, ret_why);
+    json_auto_t *wanted = json_copy(config.source);
 
-    if (json_object_get(config, "journal_servers") != NULL)
-        has_changed |= set_key(config, "journal_servers", control_journal_servers(hosts, own));
-    if (advertises_former(config, &hosts->at[own]) &&
-        set_key(config, "advertise", control_address_json("", hosts->at[own].meta)))
-        return control_write_json(local->directory, "meta.json" DFS_ORDER_NEXT, config, ret_why);
-    if (has_changed)
-        return control_write_json(local->directory, "meta.json", config, ret_why);
-    json_decref(config);
-    return DFS_OK;
+    (void)json_object_set_new(wanted, "auth", control_auth_servers(hosts));
+    if (config.journal_servers[0] != '\0')
+        (void)json_object_set_new(wanted, "journal_servers", control_journal_servers(hosts, own));
+    if (advertises_former(config.advertise, &hosts->at[own])) {
+        (void)json_object_set_new(wanted, "advertise", control_address_json("", hosts->at[own].meta));
+        file = "meta.json" DFS_ORDER_NEXT;
+    }
+    if (json_equal(wanted, config.source))
+        return DFS_OK;
+    return control_write_json(local->directory, file, json_incref(wanted), ret_why);
 }
 
 enum dfs_status servers_move_journal(const struct control_local *local, const struct control_hosts *hosts, int own,
@@ -113,19 +104,18 @@ enum dfs_status servers_move_journal(const struct control_local *local, const st
 {
     if (control_has(local->directory, "meta.json" DFS_ORDER_NEXT))
         return DFS_EXISTS;
-    json_t *config = read_config(local, "meta.json", ret_why);
+    CONTROL_SCOPED(config) config = control_load_config(local->directory, "meta.json");
 
-    if (config == NULL)
-        return DFS_BAD_CONFIG;
-    enum dfs_status status = json_object_get(config, "journal_servers") != NULL
-                                 ? DFS_EXISTS
-                                 : control_write_text(local->directory, "meta.json" DFS_ORDER_MOVE, "", ret_why);
+    if (config.source == nullptr)
+        return refuse_unreadable(local, "meta.json", ret_why);
+    if (config.journal_servers[0] != '\0')
+        return DFS_EXISTS;
+    const enum dfs_status status = control_write_text(local->directory, "meta.json" DFS_ORDER_MOVE, "", ret_why);
 
-    control_use_etcd(config, hosts, own);
-    if (status == DFS_OK)
-        status = control_write_json(local->directory, "meta.json" DFS_ORDER_NEXT, json_incref(config), ret_why);
-    json_decref(config);
-    return status;
+    if (status != DFS_OK)
+        return status;
+    control_use_etcd(config.source, hosts, own);
+    return control_write_json(local->directory, "meta.json" DFS_ORDER_NEXT, json_incref(config.source), ret_why);
 }
 
 enum dfs_status servers_retire(const struct control_local *local, struct dfs_why *ret_why)
@@ -136,5 +126,7 @@ enum dfs_status servers_retire(const struct control_local *local, struct dfs_why
         status = control_write_text(local->directory, "auth.json" DFS_ORDER_REMOVED, "", ret_why);
     if (status == DFS_OK && !local->is_witness)
         status = control_write_text(local->directory, "meta.json" DFS_ORDER_REMOVED, "", ret_why);
-    return status == DFS_OK ? control_write_text(local->directory, CONTROL_REMOVED_FILE, "", ret_why) : status;
+    if (status != DFS_OK)
+        return status;
+    return control_write_text(local->directory, CONTROL_REMOVED_FILE, "", ret_why);
 }

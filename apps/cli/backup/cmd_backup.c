@@ -98,13 +98,12 @@ static enum dfs_status compare_accounts(struct backup *backup)
     for (int i = 0; i < hosts.count; i++) {
         const struct control_host *host = &hosts.at[i];
         const struct control_route route = control_route_to(&backup->local, host);
-        json_t *state = NULL;
+        CONTROL_SCOPED(state_reply) state = {};
 
-        if (control_serves(host) && control_ask(&route, json_pack("{s:s}", "verb", "state"), &state, NULL) != DFS_OK)
+        if (control_serves(host) && control_ask_state(&route, nullptr, &state, nullptr) != DFS_OK)
             misses_primary |= control_is(host, DFS_HOST_PRIMARY);
-        const uint64_t edition = control_is(host, DFS_HOST_PRIMARY) ? 0 : control_number(state, "accounts");
+        const uint64_t edition = control_is(host, DFS_HOST_PRIMARY) ? 0 : state.accounts;
 
-        json_decref(state);
         if (!has_edition(backup, edition))
             (void)sleep(1); /* the change may be on its way */
         if (!has_edition(backup, edition)) {

@@ -126,12 +126,8 @@ static enum dfs_status add_on_primary(const char *config_dir, const char *file, 
 {
     const dfs_time_ns until = dfs_time_add(dfs_real_mono(), CONTROL_COMMAND_NS);
     struct dfs_data_secrets secrets;
-    json_t *reply = NULL;
-    const enum dfs_status status =
-        control_ask_primary(config_dir, json_pack("{s:s}", "verb", "secret"), &reply, ret_why);
+    const enum dfs_status status = control_create_secret(config_dir, ret_number, ret_why);
 
-    *ret_number = (uint32_t)control_number(reply, "number");
-    json_decref(reply);
     while (status == DFS_OK) {
         const bool has_arrived =
             dfs_data_secrets_read(file, &secrets, NULL) == DFS_OK &&

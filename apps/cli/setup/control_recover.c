@@ -33,10 +33,8 @@ static const char *running_host(const struct recovery *recovery)
         return "this host";
     for (int i = 0; i < recovery->hosts.count; i++) {
         const struct control_route route = control_route_to(recovery->local, &recovery->hosts.at[i]);
-        json_t *reply = NULL;
-        const enum dfs_status status = control_ask(&route, json_pack("{s:s}", "verb", "state"), &reply, NULL);
+        const enum dfs_status status = control_ask_state(&route, nullptr, nullptr, nullptr);
 
-        json_decref(reply);
         if (status != DFS_UNREACHABLE && status != DFS_TIMEOUT)
             return recovery->hosts.at[i].name;
     }

@@ -1,6 +1,7 @@
 #include "apps/common/control/call.h"
 
 #include "apps/common/control/moves.h"
+#include "apps/common/os/waiting.h"
 #include "core/base/minmax.h"
 #include "core/wire/link.h"
 #include "core/wire/version.h"
@@ -242,6 +243,77 @@ enum dfs_status control_ask(const struct control_route *route, json_t *take_requ
     json_decref(take_request);
     return status;
 }
+
+static dfs_duration_ns patience_for(const struct control_route *route, enum dfs_status status)
+{
+    const bool is_silent = status == DFS_UNREACHABLE || status == DFS_TIMEOUT;
+
+    /* A handover of the primary auth server may follow a failover. */
+    if (route->patience == CONTROL_THROUGH_START && status == DFS_PRECONDITION_FAILED)
+        return 3 * CONTROL_RETRY_NS;
+    if (route->patience == CONTROL_THROUGH_START && is_silent)
+        return CONTROL_RETRY_NS;
+    if (route->patience != CONTROL_ONCE && status == DFS_UNAVAILABLE)
+        return CONTROL_RETRY_NS;
+    return 0;
+}
+
+static enum dfs_status ask(const struct control_route *route, const char *verb, json_t *take_request,
+                           json_t **ret_reply, struct dfs_why *ret_why)
+{
+    const dfs_time_ns began = dfs_real_mono();
+    struct dfs_waiting *waiting = nullptr;
+    enum dfs_status status;
+
+    (void)json_object_set_new(take_request, "verb", json_string(verb));
+    char *text = json_dumps(take_request, JSON_COMPACT);
+    struct dfs_m_control message = {.json = dfs_text_of(text)};
+
+    if (route->token != nullptr) {
+        message.user = dfs_text_of(route->token);
+        message.secret = dfs_text_of(route->secret);
+    }
+    if (route->waiting != nullptr)
+        waiting = dfs_waiting_start("%s", route->waiting);
+    for (;; (void)usleep(RETRY_PAUSE_US)) {
+        status = run(&(struct call){
+            .route = route, .number = DFS_MSG_CONTROL, .body = &message, .ret_json = ret_reply, .why = ret_why});
+        if (dfs_real_mono() - began >= patience_for(route, status))
+            break;
+    }
+    dfs_waiting_stop(waiting);
+    free(text);
+    json_decref(take_request);
+    return status;
+}
+
+static enum dfs_status refuse_reply(struct dfs_why *ret_why)
+{
+    dfs_why_set(ret_why, "invalid response from dfs-control; install the same version of dfs on both hosts");
+    return DFS_BAD_REQUEST;
+}
+
+#define RECORD(...)
+#define REQUEST(name, ...) \
+    enum dfs_status control_ask_##name(const struct control_route *route, \
+                                       const struct control_##name##_request *request, \
+                                       struct control_##name##_reply *ret_reply, struct dfs_why *ret_why) \
+    { \
+        static const struct control_##name##_request nothing; \
+        CONTROL_SCOPED(name##_reply) unwanted = {}; \
+        json_t *json = nullptr; \
+        if (request == nullptr) \
+            request = &nothing; \
+        if (ret_reply == nullptr) \
+            ret_reply = &unwanted; \
+        const enum dfs_status status = ask(route, #name, control_write_##name##_request(request), &json, ret_why); \
+        control_close_##name##_reply(ret_reply); \
+        *ret_reply = control_read_##name##_reply(json); \
+        if (ret_reply->is_malformed) \
+            return refuse_reply(ret_why); \
+        return status; \
+    }
+#include "apps/common/control/schema.def"
 
 bool control_port_accepts(const struct dfs_addr *addr)
 {

@@ -2,7 +2,7 @@
 #ifndef DFS_APPS_COMMON_CONTROL_CALL_H
 #define DFS_APPS_COMMON_CONTROL_CALL_H
 
-#include "apps/common/control/local.h"
+#include "apps/common/control/record.h"
 #include "net_real/real.h"
 
 /* An agent's own requests give up soon, because it repeats them. A command's request may cause several of those. */
@@ -10,6 +10,12 @@
 #define CONTROL_COMMAND_NS (60 * DFS_SECONDS)
 /* For so long a command retries: enough for an agent to wake up, or for a failover. */
 #define CONTROL_RETRY_NS (15 * DFS_SECONDS)
+
+enum control_patience : uint8_t {
+    CONTROL_ONCE,
+    CONTROL_THROUGH_FAILOVER, /* a request is repeated while the cluster has no leader */
+    CONTROL_THROUGH_START     /* and also while the agent does not respond */
+};
 
 struct control_route {
     struct dfs_real_pem ca;
@@ -20,6 +26,8 @@ struct control_route {
     dfs_duration_ns timeout_ns;
     const char *token; /* NULL: the certificate authorizes the request */
     const char *secret;
+    enum control_patience patience;
+    const char *waiting; /* printed while a request takes long; may be nullptr */
 };
 
 /* Where this host reaches one of its own listeners. */
@@ -27,6 +35,22 @@ struct dfs_addr control_own_address(struct dfs_addr listen);
 
 /* To the agent of `host`, or with NULL to this host's. The result points into both arguments. */
 struct control_route control_route_to(const struct control_local *local, const struct control_host *host);
+
+/*
+ * Sends a request of schema.def:
+ *
+ *     enum dfs_status control_ask_NAME(const struct control_route *route, const struct control_NAME_request *request,
+ *                                      struct control_NAME_reply *ret_reply, struct dfs_why *ret_why);
+ *
+ * All but `route` may be nullptr. *ret_reply is CONTROL_SCOPED, and is replaced; after a failure, it has the defaults.
+ * UNREACHABLE, TIMEOUT: the outcome is unknown.
+ */
+#define RECORD(...)
+#define REQUEST(name, ...) \
+    enum dfs_status control_ask_##name(const struct control_route *route, \
+                                       const struct control_##name##_request *request, \
+                                       struct control_##name##_reply *ret_reply, struct dfs_why *ret_why);
+#include "apps/common/control/schema.def"
 
 /* After OK, the caller releases *ret_reply. UNREACHABLE, TIMEOUT: the outcome is unknown. */
 enum dfs_status control_ask(const struct control_route *route, json_t *take_request, json_t **ret_reply,

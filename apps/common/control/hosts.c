@@ -1,6 +1,6 @@
 #include "apps/common/control/hosts.h"
 
-#include "apps/common/address.h"
+#include "apps/common/setup/making.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -128,20 +128,17 @@ uint64_t control_number(json_t *object, const char *key)
     return (uint64_t)json_integer_value(json_object_get(object, key));
 }
 
-json_t *control_address_json(const char *prefix, struct dfs_addr addr)
+struct control_address_text control_address_text(struct dfs_addr addr)
 {
-    char text[DFS_ADDRESS_TEXT_BYTES];
+    struct control_address_text printed;
 
-    dfs_address_print(&addr, text);
-    return json_sprintf("%s%s", prefix, text);
+    dfs_address_print(&addr, printed.text);
+    return printed;
 }
 
-static json_t *id_json(const struct dfs_id *id)
+json_t *control_address_json(const char *prefix, struct dfs_addr addr)
 {
-    char text[DFS_ID_TEXT_BYTES];
-
-    dfs_id_print(id, text);
-    return json_string(text);
+    return json_sprintf("%s%s", prefix, control_address_text(addr).text);
 }
 
 json_t *control_hosts_to_json(const struct control_hosts *hosts)
@@ -150,21 +147,21 @@ json_t *control_hosts_to_json(const struct control_hosts *hosts)
     json_t *revoked = json_array();
 
     for (uint32_t i = 0; i < hosts->revoked_count; i++)
-        (void)json_array_append_new(revoked, id_json(&hosts->revoked[i]));
+        (void)json_array_append_new(revoked, making_id_json(&hosts->revoked[i]));
     for (int i = 0; i < hosts->count; i++) {
         const struct control_host *host = &hosts->at[i];
 
-        (void)json_array_append_new(list, json_pack("{s:s, s:I, s:o, s:o, s:i, s:i, s:o, s:o, s:b}", "name", host->name,
-                                                    "flags", (json_int_t)host->flags, "meta_node",
-                                                    id_json(&host->meta_node), "auth_node", id_json(&host->auth_node),
-                                                    "meta_port", host->meta.port, "auth_port", host->auth.port, "etcd",
-                                                    control_address_json("", host->etcd), "member",
-                                                    json_sprintf("%llx", (unsigned long long)host->member),
-                                                    "has_metadata", host->has_metadata));
+        (void)json_array_append_new(
+            list,
+            json_pack("{s:s, s:I, s:o, s:o, s:i, s:i, s:o, s:o, s:b}", "name", host->name, "flags",
+                      (json_int_t)host->flags, "meta_node", making_id_json(&host->meta_node), "auth_node",
+                      making_id_json(&host->auth_node), "meta_port", host->meta.port, "auth_port", host->auth.port,
+                      "etcd", control_address_json("", host->etcd), "member",
+                      json_sprintf("%llx", (unsigned long long)host->member), "has_metadata", host->has_metadata));
     }
     return json_pack("{s:I, s:I, s:o, s:b, s:o, s:o}", "revision", (json_int_t)hosts->revision, "flags",
-                     (json_int_t)hosts->flags, "leader", id_json(&hosts->leader), "shared", hosts->is_shared, "hosts",
-                     list, "revoked", revoked);
+                     (json_int_t)hosts->flags, "leader", making_id_json(&hosts->leader), "shared", hosts->is_shared,
+                     "hosts", list, "revoked", revoked);
 }
 
 static bool host_from_json(json_t *json, struct control_host *host)

@@ -2,6 +2,7 @@
 #ifndef DFS_APPS_COMMON_CONTROL_HOSTS_H
 #define DFS_APPS_COMMON_CONTROL_HOSTS_H
 
+#include "apps/common/address.h"
 #include "core/wire/message.h"
 
 #include <jansson.h>
@@ -87,6 +88,11 @@ void control_hosts_from_wire(const struct dfs_m_hosts_done *message, struct cont
 json_t *control_hosts_to_json(const struct control_hosts *hosts);
 /* false: it is malformed, and *ret_hosts is unchanged. */
 bool control_hosts_from_json(json_t *json, struct control_hosts *ret_hosts);
+
+struct control_address_text {
+    char text[DFS_ADDRESS_TEXT_BYTES];
+};
+struct control_address_text control_address_text(struct dfs_addr addr);
 
 /* Values for configuration files. */
 json_t *control_address_json(const char *prefix, struct dfs_addr addr);

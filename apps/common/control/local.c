@@ -1,6 +1,7 @@
 #include "apps/common/control/local.h"
 
 #include "apps/common/control/moves.h"
+#include "apps/common/control/record.h"
 #include "apps/common/daemon/orders.h"
 #include "apps/common/os/file.h"
 #include "apps/common/os/json_file.h"
@@ -178,13 +179,11 @@ static void describe_first_host(struct control_local *local)
 
 enum dfs_status control_local_read(const char *directory, struct control_local *ret_local, struct dfs_why *ret_why)
 {
-    json_t *host = control_read_json(directory, CONTROL_HOST_FILE);
+    CONTROL_SCOPED(identity) own = control_load_identity(directory, CONTROL_HOST_FILE);
 
-    *ret_local = (struct control_local){.directory = directory,
-                                        .etcd_dir = path_of(control_text(host, "etcd_dir")),
-                                        .is_witness = json_is_true(json_object_get(host, "witness"))};
-    (void)snprintf(ret_local->name, sizeof ret_local->name, "%s", control_text(host, "name"));
-    json_decref(host);
+    *ret_local =
+        (struct control_local){.directory = directory, .etcd_dir = path_of(own.etcd_dir), .is_witness = own.witness};
+    (void)snprintf(ret_local->name, sizeof ret_local->name, "%s", own.name);
     const bool is_described = control_name_is_valid(ret_local->name) && ret_local->etcd_dir.text[0] == '/';
 
     if (!is_described && control_has(directory, CONTROL_HOST_FILE)) {
@@ -238,12 +237,12 @@ void control_cached_hosts(const char *directory, struct control_hosts *ret_hosts
 /* NULL: the list names this host, or none. */
 static const char *other_primary(const char *directory, const struct control_hosts *hosts)
 {
-    json_t *own = control_read_json(directory, CONTROL_HOST_FILE);
+    CONTROL_SCOPED(identity) own = control_load_identity(directory, CONTROL_HOST_FILE);
     const int primary = control_find_flag(hosts, DFS_HOST_PRIMARY);
-    const bool is_other = primary >= 0 && primary != control_find_name(hosts, control_text(own, "name"));
 
-    json_decref(own);
-    return is_other ? hosts->at[primary].name : NULL;
+    if (primary < 0 || primary == control_find_name(hosts, own.name))
+        return nullptr;
+    return hosts->at[primary].name;
 }
 
 enum dfs_status control_check_member(const char *directory, struct dfs_why *ret_why)
@@ -304,10 +303,7 @@ void control_drop_etcd(json_t *meta_config)
 
 bool control_has_external_etcd(const char *directory)
 {
-    json_t *config = control_read_json(directory, "meta.json");
-    const bool is_external = strcmp(control_text(config, "journal"), "etcd") == 0 &&
-                             strcmp(control_text(config, "journal_ca"), CONTROL_ETCD_CA) != 0;
+    CONTROL_SCOPED(config) meta = control_load_config(directory, "meta.json");
 
-    json_decref(config);
-    return is_external;
+    return strcmp(meta.journal, "etcd") == 0 && strcmp(meta.journal_ca, CONTROL_ETCD_CA) != 0;
 }

@@ -3,12 +3,12 @@
 #include "apps/common/auth/stored_rank.h"
 #include "apps/common/control/call.h"
 #include "apps/common/daemon/line_socket.h"
-#include "core/base/mem.h"
 
 struct view {
     struct control_local local;
     struct control_hosts hosts;
     int primary; /* -1: this host, or not known */
+    struct dfs_why why;
 };
 
 static enum dfs_status look(const char *directory, struct view *view, struct dfs_why *ret_why)
@@ -31,61 +31,68 @@ static enum dfs_status look(const char *directory, struct view *view, struct dfs
 
 bool control_primary_is_elsewhere(const char *directory)
 {
-    if (!control_has_peers(directory))
-        return false;
-    struct view *view = dfs_alloc_zero(sizeof *view);
-    struct dfs_why why;
-    const bool is_elsewhere = look(directory, view, &why) == DFS_OK && view->primary >= 0;
+    struct view view = {};
 
-    dfs_free(view);
-    return is_elsewhere;
+    return control_has_peers(directory) && look(directory, &view, &view.why) == DFS_OK && view.primary >= 0;
 }
 
-static enum dfs_status ask(const struct view *view, json_t *take_request, json_t **ret_reply, struct dfs_why *ret_why)
+static struct control_route route_to_primary(const struct view *view)
 {
-    const struct control_host *primary = view->primary >= 0 ? &view->hosts.at[view->primary] : NULL;
-    struct control_route route = control_route_to(&view->local, primary);
-    struct dfs_why why;
+    struct control_route route = control_route_to(&view->local, nullptr);
 
+    if (view->primary >= 0)
+        route = control_route_to(&view->local, &view->hosts.at[view->primary]);
     route.timeout_ns = CONTROL_COMMAND_NS;
-    const enum dfs_status status = control_ask(&route, take_request, ret_reply, &why);
-
-    if (status != DFS_OK)
-        dfs_why_set(ret_why, "the primary auth server is on %s: %.300s%s",
-                    primary != NULL ? primary->name : view->local.name, why.text,
-                    status == DFS_BAD_REQUEST   ? ", or run this command there"
-                    : status == DFS_UNREACHABLE ? "; if that host is down, retry once another has taken over"
-                                                : "");
-    return status;
+    return route;
 }
 
-enum dfs_status control_ask_primary(const char *directory, json_t *take_request, json_t **ret_reply,
-                                    struct dfs_why *ret_why)
+/* Returns the status of a request to the primary. */
+static enum dfs_status explain(const struct view *view, enum dfs_status status, struct dfs_why *ret_why)
 {
-    struct view *view = dfs_alloc_zero(sizeof *view);
-    enum dfs_status status = look(directory, view, ret_why);
+    const char *name = view->local.name;
+    const char *advice = "";
 
     if (status == DFS_OK)
-        status = ask(view, json_incref(take_request), ret_reply, ret_why);
-    json_decref(take_request);
-    dfs_free(view);
+        return status;
+    if (view->primary >= 0)
+        name = view->hosts.at[view->primary].name;
+    if (status == DFS_BAD_REQUEST)
+        advice = ", or run this command there";
+    if (status == DFS_UNREACHABLE)
+        advice = "; if that host is down, retry once another has taken over";
+    dfs_why_set(ret_why, "the primary auth server is on %s: %.300s%s", name, view->why.text, advice);
     return status;
+}
+
+enum dfs_status control_create_secret(const char *directory, uint32_t *ret_number, struct dfs_why *ret_why)
+{
+    struct view view = {};
+    CONTROL_SCOPED(secret_reply) reply = {};
+    enum dfs_status status = look(directory, &view, ret_why);
+
+    if (status != DFS_OK)
+        return status;
+    const struct control_route route = route_to_primary(&view);
+
+    status = control_ask_secret(&route, nullptr, &reply, &view.why);
+    *ret_number = (uint32_t)reply.number;
+    return explain(&view, status, ret_why);
 }
 
 enum dfs_status control_change_accounts(const char *directory, const char *line, struct dfs_conf_text *ret_reply,
                                         struct dfs_why *ret_why)
 {
-    struct view *view = dfs_alloc_zero(sizeof *view);
-    json_t *reply = NULL;
-    enum dfs_status status = look(directory, view, ret_why);
+    struct view view = {};
+    CONTROL_SCOPED(accounts_reply) reply = {};
+    enum dfs_status status = look(directory, &view, ret_why);
 
-    if (status == DFS_OK && view->primary < 0)
-        status = dfs_line_socket_ask(view->local.auth.control, line, CONTROL_ACCOUNTS_MS, ret_reply, ret_why);
-    else if (status == DFS_OK)
-        status = ask(view, json_pack("{s:s, s:s}", "verb", "accounts", "line", line), &reply, ret_why);
-    if (reply != NULL)
-        dfs_conf_text_add(ret_reply, "%s", control_text(reply, "line"));
-    json_decref(reply);
-    dfs_free(view);
-    return status;
+    if (status != DFS_OK)
+        return status;
+    if (view.primary < 0)
+        return dfs_line_socket_ask(view.local.auth.control, line, CONTROL_ACCOUNTS_MS, ret_reply, ret_why);
+    const struct control_route route = route_to_primary(&view);
+
+    status = control_ask_accounts(&route, &(struct control_accounts_request){.line = line}, &reply, &view.why);
+    dfs_conf_text_add(ret_reply, "%s", reply.line);
+    return explain(&view, status, ret_why);
 }
