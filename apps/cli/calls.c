@@ -4,14 +4,6 @@
 
 #include <string.h>
 
-void cli_free_owned(void *address_of_pointer)
-{
-    void *pointer;
-
-    memcpy(&pointer, address_of_pointer, sizeof pointer);
-    dfs_free(pointer);
-}
-
 /* Copies ----------------------------------------------------------------------------------------------------------- */
 
 /* The same walk first measures a copy, while `bytes` is nullptr, and then makes it. */
@@ -112,7 +104,7 @@ enum dfs_status cli_call(struct cli_session *session, const char *what, enum dfs
         return status;
     }
     DFS_ASSERT(awaited.reply != nullptr);
-    cli_free_owned(ret_reply);
+    dfs_free_owned(ret_reply);
     memcpy(ret_reply, &awaited.reply, sizeof awaited.reply);
     return DFS_OK;
 }

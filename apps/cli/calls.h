@@ -12,11 +12,9 @@
 #define DFS_APPS_CLI_CALLS_H
 
 #include "apps/cli/cli.h"
-#include "core/base/mem.h"
+#include "apps/common/owned.h"
 
-/* Declares a pointer that is given to dfs_free when it leaves its scope. It must be initialized. */
-#define CLI_OWNED [[gnu::cleanup(cli_free_owned)]]
-void cli_free_owned(void *address_of_pointer);
+#define CLI_OWNED DFS_OWNED
 
 /* A copy of a message or of one of its parts, with all its texts and lists, for dfs_free. */
 void *cli_copy(const struct dfs_layout *layout, const void *value);

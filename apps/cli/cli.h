@@ -180,6 +180,13 @@ void cli_session_keep_login(struct cli_session *session);
 /* Prints "dfs: WHAT: STATUS: text" and returns the status. A first word of WHAT in capitals, which names a request, is
  * replaced by the running command. */
 enum dfs_status cli_fail(const char *what, enum dfs_status status, const char *words);
+/* The same for the result of a function that explains itself, unless that is OK. */
+static inline enum dfs_status cli_report(const char *what, enum dfs_status status, const struct dfs_why *why)
+{
+    if (status == DFS_OK)
+        return DFS_OK;
+    return cli_fail(what, status, why->text);
+}
 /* The text of the last such failure, or "". */
 const char *cli_last_failure(void);
 

@@ -13,7 +13,7 @@
 #define DFS_APPS_COMMON_CONTROL_RECORD_H
 
 #include "apps/common/control/local.h"
-#include "core/base/mem.h"
+#include "apps/common/owned.h"
 
 /* The type of a record that was read, or whose lists were filled by CONTROL_ADD. It must be initialized. */
 #define CONTROL_SCOPED(name) [[gnu::cleanup(control_close_##name)]] struct control_##name
