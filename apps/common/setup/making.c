@@ -86,6 +86,10 @@ enum dfs_status making_json(const char *directory, const char *name, const char 
     enum dfs_status status;
 
     json_decref(take_value);
+    if (dumped == nullptr) {
+        dfs_why_set(ret_why, "cannot write %s/%s%s: a name or path is not valid UTF-8", directory, name, suffix);
+        return DFS_BAD_CONFIG;
+    }
     dfs_conf_text_add(&text, "%s\n", dumped);
     free(dumped);
     status = making_text(directory, name, suffix, text.bytes, ret_why);
