@@ -5,6 +5,7 @@
 #include "net_real/real.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* Longer than a failover. */
@@ -45,33 +46,42 @@ void cli_service_report_backup(struct cli_session *session, const char *detail, 
 
 /* dfs status ------------------------------------------------------------------------------------------------------- */
 
-static void insert_by_name(json_t *services, json_t *take_service)
+enum dfs_status cli_services_fetch(struct cli_session *session, struct cli_services *services)
 {
-    const char *name = cli_text_of(take_service, "name");
-    size_t at = json_array_size(services);
-
-    while (at > 0 && strcmp(cli_text_of(json_array_get(services, at - 1), "name"), name) > 0)
-        at--;
-    (void)json_array_insert_new(services, at, take_service);
-}
-
-enum dfs_status cli_services_read(struct cli_session *session, json_t *health)
-{
-    CLI_OWNED struct dfs_m_services_page *page = nullptr;
+    DFS_OWNED struct dfs_m_services_page *page = nullptr;
     struct dfs_m_services from = {};
-    json_auto_t *services = json_array();
 
-    (void)json_object_set(health, "services", services);
-    for (bool more = cli_number_of(health, "services_total") > 0; more; more = from.after != 0) {
+    do {
         const enum dfs_status status = cli_call_services(session, "STATUS", &from, &page);
 
         if (status != DFS_OK)
             return status;
-        for (uint32_t i = 0; i < page->services_count; i++)
-            insert_by_name(services, dfs_service_json(&page->services[i]));
+        cli_services_add(services, page->services, page->services_count);
         from.after = page->next;
-    }
+    } while (from.after != 0);
     return DFS_OK;
+}
+
+static int by_name(const void *a, const void *b)
+{
+    return strcmp((*(struct dfs_w_service_entry *const *)a)->report.name.at,
+                  (*(struct dfs_w_service_entry *const *)b)->report.name.at);
+}
+
+enum dfs_status cli_services_read(struct cli_session *session, json_t *health)
+{
+    CLI_SCOPED(cli_services) services = {};
+    json_t *list = json_array();
+    enum dfs_status status = DFS_OK;
+
+    if (cli_number_of(health, "services_total") > 0)
+        status = cli_services_fetch(session, &services);
+    if (services.count > 0)
+        qsort(services.at, services.count, sizeof(struct dfs_w_service_entry *), by_name);
+    for (size_t i = 0; i < services.count; i++)
+        (void)json_array_append_new(list, dfs_service_json(services.at[i]));
+    (void)json_object_set_new(health, "services", list);
+    return status;
 }
 
 /* mirror@vault:/srv/copy (ann, 0.5.0) failed, last run 2027-01-01 04:05:00, next due 2027-01-01 05:05:00: ... */
