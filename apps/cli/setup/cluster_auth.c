@@ -35,9 +35,9 @@ static enum dfs_status make_all(struct cluster_files *files, const char *first, 
     if (status == DFS_OK && mkdir(files->out, 0700) != 0)
         status = dfs_file_failed(files->out, errno, ret_why);
     if (status == DFS_OK)
-        status = cluster_files_copy(files, "ca", "ca.pem", "ca.pem", ret_why);
+        status = cluster_files_copy(files, "ca", files->model.ca, "ca.pem", true, ret_why);
     if (status == DFS_OK)
-        status = cluster_files_copy(files, "ca_key", "ca.key", NULL, ret_why);
+        status = cluster_files_copy(files, "ca_key", files->model.ca_key, "ca.key", false, ret_why);
     if (status != DFS_OK)
         return status;
     (void)snprintf(listen, sizeof listen, "%s%s", making_wildcard(address), strrchr(address, ':'));
@@ -57,7 +57,7 @@ enum dfs_status cluster_auth(const struct cli *cli, const char *config_dir, cons
     if (cluster_address(typed, 0, address, &why) != DFS_OK)
         return cli_bad_usage(cli, "auth: %s", why.text);
     status = make_all(&files, first, address, &why);
-    json_decref(files.config);
+    cluster_files_close(&files);
     if (status != DFS_OK)
         return cli_fail("cluster auth", status, why.text);
     if (cli->json) {

@@ -1,7 +1,6 @@
 #include "apps/cli/setup/cluster_metadata.h"
 
 #include "apps/cli/setup/cluster_files.h"
-#include "apps/cli/admin/servers.h"
 #include "apps/common/address_list.h"
 #include "apps/common/os/file.h"
 
@@ -17,28 +16,13 @@ struct order {
     char address[DFS_ADDRESS_TEXT_BYTES]; /* HOST:PORT of the new server */
 };
 
-/* Files that the configuration names, by its keys. `name`: the copy in the new directory. */
-static const struct {
-    const char *key;
-    const char *name;
-    const char *usual; /* without the key; NULL: then there is no such file */
-    bool may_be_missing;
-} copies[] = {
-    {"ca", "ca.pem", "ca.pem", false},
-    {"root_secret", "root.secret", "root.secret", false},
-    {"data_secrets", "data.secrets", "data.secrets", true}, /* clusters without sealed files work without it */
-    {"journal_ca", "journal-ca.pem", NULL, false},
-    {"journal_certificate", "journal.pem", NULL, false},
-    {"journal_key", "journal.key", NULL, false},
-};
-
 /* The first auth server runs beside the first metadata server, which knows it by a loopback address. Others find it at that host. */
 static void name_auth(const struct order *order)
 {
-    const char *auth = json_string_value(json_object_get(order->files.config, "auth"));
-    const char *own = json_string_value(json_object_get(order->files.config, "advertise"));
-    const char *port = auth != NULL ? strchr(auth, ':') : NULL;
-    const char *end = own != NULL ? strrchr(own, ':') : NULL;
+    const char *auth = order->files.model.auth;
+    const char *own = order->files.model.advertise;
+    const char *port = strchr(auth, ':');
+    const char *end = strrchr(own, ':');
     char text[DFS_ADDRESS_TEXT_BYTES + DFS_ADDRESS_LIST_BYTES];
 
     if (port == NULL || end == NULL || (strncmp(auth, "127.", 4) != 0 && strncmp(auth, "localhost:", 10) != 0))
@@ -53,8 +37,7 @@ static enum dfs_status read_config(struct order *order, struct dfs_why *ret_why)
 
     if (status != DFS_OK)
         return status;
-    if (strcmp(cli_text_of(order->files.config, "journal"), "etcd") == 0 &&
-        cli_text_of(order->files.config, "advertise")[0] != '\0')
+    if (strcmp(order->files.model.journal, "etcd") == 0 && order->files.model.advertise[0] != '\0')
         return DFS_OK;
     dfs_why_set(ret_why,
                 "multiple metadata servers require a journal in etcd, but this host's journal is local; "
@@ -64,12 +47,28 @@ static enum dfs_status read_config(struct order *order, struct dfs_why *ret_why)
 
 static enum dfs_status make_all(struct order *order, struct dfs_why *ret_why)
 {
+    const struct control_config *model = &order->files.model;
     enum dfs_status status = read_config(order, ret_why);
+    const struct {
+        const char *key;
+        const char *given;
+        const char *name;
+        bool is_default;
+        bool may_be_missing;
+    } copies[] = {
+        {"ca", model->ca, "ca.pem", true, false},
+        {"root_secret", model->root_secret, "root.secret", true, false},
+        {"data_secrets", model->data_secrets, "data.secrets", true, true}, /* only sealed files need it */
+        {"journal_ca", model->journal_ca, "journal-ca.pem", false, false},
+        {"journal_certificate", model->journal_certificate, "journal.pem", false, false},
+        {"journal_key", model->journal_key, "journal.key", false, false},
+    };
 
     if (status == DFS_OK && mkdir(order->files.out, 0700) != 0)
         status = dfs_file_failed(order->files.out, errno, ret_why);
     for (size_t i = 0; i < sizeof copies / sizeof copies[0] && status == DFS_OK; i++) {
-        status = cluster_files_copy(&order->files, copies[i].key, copies[i].name, copies[i].usual, ret_why);
+        status = cluster_files_copy(&order->files, copies[i].key, copies[i].given, copies[i].name, copies[i].is_default,
+                                    ret_why);
         if (status == DFS_NOT_FOUND && copies[i].may_be_missing)
             status = DFS_OK;
     }
@@ -90,7 +89,7 @@ enum dfs_status cluster_metadata(const struct cli *cli, const char *config_dir, 
 
     (void)snprintf(order.address, sizeof order.address, "%s%s", address, port == NULL ? ":" PORT_METADATA : "");
     status = make_all(&order, &why);
-    json_decref(order.files.config);
+    cluster_files_close(&order.files);
     if (status != DFS_OK)
         return cli_fail("cluster metadata", status, why.text);
     if (cli->json) {
