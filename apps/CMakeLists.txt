@@ -36,11 +36,14 @@ foreach(role auth meta data)
 endforeach()
 target_link_libraries(dfs-meta PRIVATE dfs_log_etcd)
 file(GLOB_RECURSE cli CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/cli/*.c)
+list(FILTER cli EXCLUDE REGEX "/cli/main\\.c$")
 # `dfs mount` starts mount.dfs, whose options it only lists.
-dfs_program(dfs SOURCES ${cli} mount/system/behind_flag.c mount/options.c mount/system/place.c $<TARGET_OBJECTS:dfs_lib>
-  PACKAGE dfs-client ABOUT "command-line client for the dfs distributed file system")
-dfs_optimize_less(dfs)
-dfs_precompile(dfs apps/cli/cli.h)
+dfs_archive(dfs_cli SOURCES ${cli} mount/system/behind_flag.c mount/options.c mount/system/place.c
+  $<TARGET_OBJECTS:dfs_lib> LINK dfs_apps_common dfs_commit)
+dfs_optimize_less(dfs_cli)
+dfs_precompile(dfs_cli apps/cli/cli.h)
+dfs_program(dfs SOURCES cli/main.c PACKAGE dfs-client ABOUT "command-line client for the dfs distributed file system")
+target_link_libraries(dfs PRIVATE dfs_cli)
 
 # Not installed: ci/reference runs it.
 add_executable(reference-facts EXCLUDE_FROM_ALL reference/facts.c $<TARGET_OBJECTS:dfs_lib>)

@@ -13,6 +13,7 @@ set(link_unit/etcd dfs_log_etcd dfs_net_sim)
 set(link_unit/files dfs_sim_lib)
 set(link_unit/sim dfs_sim_lib)
 set(link_unit/apps dfs_apps_common)
+set(link_unit/cli dfs_cli)
 set(link_story dfs_sim_lib)
 
 # What most of a folder's tests include, if that is more than the messages.

@@ -49,6 +49,12 @@ static inline bool host_disk_needs_certificate(const struct host_disk *disk)
     return disk->kind != HOST_DISK_CONFIGURED && disk->kind != HOST_DISK_UNFINISHED;
 }
 
+/* This host has the configuration of the disk's server, but the disk has no store. */
+static inline bool host_disk_has_lost_store(const struct host_disk *disk)
+{
+    return disk->kind == HOST_DISK_EMPTY && !disk->is_successor;
+}
+
 /* The name that the data server of a NEW disk will get. A new reference. */
 json_t *host_disk_server_name(const struct host_disks *disks, const struct host_disk *disk, const char *host_name);
 
