@@ -1,30 +1,27 @@
-/* dfs cluster restore: makes an empty host, or a former control host, the only one of an archive's cluster. */
+/*
+ * dfs cluster restore: makes an empty host, or a former control host, the only one of an archive's cluster
+ * (../plans/restore.c).
+ */
 #include "apps/cli/backup/archive.h"
 #include "apps/cli/backup/former.h"
-#include "apps/cli/setup/control_join.h"
-#include "apps/common/auth/authority.h"
-#include "apps/common/setup/making.h"
-#include "apps/common/setup/service.h"
+#include "apps/cli/local/local.h"
+#include "apps/cli/plans/plan.h"
+#include "apps/cli/setup/neighbors.h"
+#include "apps/cli/setup/server_files.h"
 #include "apps/common/backup/restore.h"
 #include "apps/common/daemon/orders.h"
 #include "apps/common/os/file.h"
+#include "apps/common/setup/service.h"
 #include "core/auth/rank.h"
 #include "core/auth/store.h"
-#include "core/base/mem.h"
-#include "apps/cli/local/local.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
-#include <string.h>
-#include <sys/file.h>
 #include <unistd.h>
 
 /* Written first, and renamed to meta.json last. While it exists, dfs-meta cannot have started, so a retry may
  * discard the data directories. */
 #define PENDING "meta.json.restoring"
-
-#define HTTP_STEP 10 /* from a daemon's port to that of its /metrics */
 
 struct restore {
     const struct backup_options *options;
@@ -32,11 +29,13 @@ struct restore {
     struct control_path auth_dir;
     struct control_path meta_dir;
     struct dfs_addr addr;
-    bool is_repeated;
-    bool is_former; /* files of this cluster's former control host are in the way */
+    struct restore_facts facts;
+    struct dfs_why obstacle;
     struct archive archive;
     struct dfs_why why;
 };
+
+/* Facts ------------------------------------------------------------------------------------------------------------ */
 
 static enum dfs_status check_address(struct restore *restore)
 {
@@ -44,9 +43,9 @@ static enum dfs_status check_address(struct restore *restore)
 
     if (status != DFS_OK)
         return status;
-    if (restore->addr.port <= CONTROL_PORT_PEER || restore->addr.port >= UINT16_MAX - HTTP_STEP) {
+    if (restore->addr.port <= CONTROL_PORT_PEER || restore->addr.port >= UINT16_MAX - NEIGHBORS_HTTP_STEP) {
         dfs_why_set(&restore->why, "--address: the port must be from %d to %d", CONTROL_PORT_PEER + 1,
-                    UINT16_MAX - HTTP_STEP - 1);
+                    UINT16_MAX - NEIGHBORS_HTTP_STEP - 1);
         return DFS_BAD_USAGE;
     }
     const int error = control_bind_error(&restore->addr);
@@ -56,40 +55,6 @@ static enum dfs_status check_address(struct restore *restore)
     dfs_why_set(&restore->why, "this host cannot listen on %s: %s; see --address", restore->options->address,
                 strerror(error));
     return DFS_BAD_CONFIG;
-}
-
-static enum dfs_status visit_store(struct restore *restore, const char *path, bool clears)
-{
-    DIR *names = opendir(path);
-    enum dfs_status status = DFS_OK;
-    const struct dirent *entry;
-
-    if (names == NULL)
-        return errno == ENOENT ? DFS_OK : dfs_file_failed(path, errno, &restore->why);
-    if (flock(dirfd(names), LOCK_EX | LOCK_NB) != 0) {
-        dfs_why_set(&restore->why, "%s is in use; stop dfs-auth and dfs-meta first", path);
-        status = DFS_EXISTS;
-    }
-    while (status == DFS_OK && (entry = readdir(names)) != NULL) {
-        if (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0 ||
-            strcmp(entry->d_name, "lost+found") == 0)
-            continue;
-        if (!restore->is_repeated) {
-            dfs_why_set(&restore->why, "%s is not empty; move it aside, or use another --data-dir", path);
-            status = DFS_EXISTS;
-        } else if (clears && unlinkat(dirfd(names), entry->d_name, 0) != 0) {
-            status = dfs_file_failed(path, errno, &restore->why);
-        }
-    }
-    (void)closedir(names);
-    return status;
-}
-
-static enum dfs_status visit_stores(struct restore *restore, bool clears)
-{
-    const enum dfs_status status = visit_store(restore, restore->auth_dir.text, clears);
-
-    return status == DFS_OK ? visit_store(restore, restore->meta_dir.text, clears) : status;
 }
 
 /* A data server's ca.pem may have only a part of the chain. */
@@ -103,109 +68,82 @@ static bool would_lose(const struct restore *restore, int file)
     return !is_contained && control_has(restore->directory, bundle_names[file]);
 }
 
-static bool would_lose_secret(const struct restore *restore)
+static enum dfs_status examine_store(struct restore *restore, const char *path)
 {
-    return would_lose(restore, BUNDLE_CA_KEY) || would_lose(restore, BUNDLE_ROOT_SECRET) ||
-           would_lose(restore, BUNDLE_DATA_SECRETS);
+    bool has_files;
+    const enum dfs_status status = server_store_examine(path, &has_files, &restore->why);
+
+    if (restore->facts.locked == nullptr && dfs_directory_is_locked(path))
+        restore->facts.locked = path;
+    if (restore->facts.filled == nullptr && has_files)
+        restore->facts.filled = path;
+    return status;
 }
 
-static enum dfs_status check_host(struct restore *restore)
+static enum dfs_status examine_host(struct restore *restore)
 {
     const char *directory = restore->directory;
-    json_t *pending = control_read_json(directory, PENDING);
+    CONTROL_SCOPED(config) pending = control_load_config(directory, PENDING);
+    struct restore_facts *facts = &restore->facts;
 
-    restore->is_repeated =
-        strcmp(control_text(pending, "data_dir"), restore->meta_dir.text) == 0 && !control_has(directory, "meta.json");
-    json_decref(pending);
-    if (would_lose(restore, BUNDLE_CA)) {
-        dfs_why_set(&restore->why, "this host belongs to another cluster: %s/ca.pem does not match the archive",
-                    directory);
-        return DFS_WRONG_CLUSTER;
-    }
-    const bool is_configured = control_has(directory, "meta.json") || control_has(directory, CONTROL_HOST_FILE) ||
-                               (control_has(directory, "auth.json") && !restore->is_repeated);
+    facts->has_ca = control_has(directory, "ca.pem");
+    facts->has_other_ca = would_lose(restore, BUNDLE_CA);
+    facts->was_interrupted =
+        strcmp(pending.data_dir, restore->meta_dir.text) == 0 && !control_has(directory, "meta.json");
+    facts->is_configured = control_has(directory, "meta.json") || control_has(directory, CONTROL_HOST_FILE) ||
+                           (control_has(directory, "auth.json") && !facts->was_interrupted);
+    for (int file = BUNDLE_CA_KEY; file <= BUNDLE_DATA_SECRETS && facts->secret == nullptr; file++)
+        if (would_lose(restore, file))
+            facts->secret = bundle_names[file];
+    if (former_check(directory, restore->options->data_dir, &restore->obstacle) != DFS_OK)
+        facts->obstacle = restore->obstacle.text;
+    const enum dfs_status status = examine_store(restore, restore->auth_dir.text);
 
-    /* Only ca.pem shows that the files are this cluster's. It stays in place, also after an interruption. */
-    restore->is_former = control_has(directory, "ca.pem") &&
-                         (is_configured || would_lose_secret(restore) || visit_stores(restore, false) == DFS_EXISTS);
-    if (restore->is_former)
-        return former_check(directory, restore->options->data_dir, &restore->why);
-    if (is_configured) {
-        dfs_why_set(&restore->why,
-                    "%s already configures a control host, and has no ca.pem to tell of which cluster; "
-                    "move the directory aside",
-                    directory);
-        return DFS_EXISTS;
-    }
-    for (int file = BUNDLE_CA_KEY; file <= BUNDLE_DATA_SECRETS; file++) {
-        if (would_lose(restore, file)) {
-            dfs_why_set(&restore->why, "%s/%s has a secret that the archive lacks; move the file aside", directory,
-                        bundle_names[file]);
-            return DFS_EXISTS;
-        }
-    }
-    return visit_stores(restore, false);
+    if (status != DFS_OK)
+        return status;
+    return examine_store(restore, restore->meta_dir.text);
 }
+
+static enum dfs_status gather(struct restore *restore)
+{
+    const struct local_cluster *local = restore->options->local;
+    const char *data_dir = restore->options->data_dir;
+    struct restore_facts *facts = &restore->facts;
+    const enum dfs_status status = archive_open(&restore->archive, restore->options, &restore->why);
+
+    replay_close(&restore->archive.replay);
+    facts->is_confirmed = restore->options->yes;
+    facts->can_ask = isatty(STDIN_FILENO) == 1;
+    facts->is_local =
+        status == DFS_OK && local != nullptr && dfs_id_equal(&local->cluster, &restore->archive.replay.cluster);
+    if (facts->is_local) {
+        restore->directory = data_dir = local->directory;
+        facts->has_standbys = local_count(local, DFS_ROLE_META) > 1;
+        facts->is_running = local_is_running(local);
+    }
+    facts->config_dir = restore->directory;
+    restore->auth_dir = control_path(data_dir, "auth");
+    restore->meta_dir = control_path(data_dir, "meta");
+    if (status != DFS_OK || facts->is_local)
+        return status;
+    return examine_host(restore);
+}
+
+/* Writing the files ------------------------------------------------------------------------------------------------ */
 
 /* The archive's settings, with this host's addresses and files. */
-static json_t *config_of(const struct restore *restore, enum dfs_role role)
+static json_t *config_of(const struct restore *restore, enum dfs_role role, enum bundle_file file)
 {
-    static const char *const dropped[] = {"node", "name", "advertise", "follow", "data_secrets"};
-    const bool is_auth = role == DFS_ROLE_AUTH;
-    const char *name = dfs_role_name(role);
-    const int port = restore->addr.port + !is_auth;
-    json_t *config =
-        json_loads(restore->archive.bundle.files[is_auth ? BUNDLE_AUTH_CONFIG : BUNDLE_META_CONFIG].bytes, 0, NULL);
-    const char *http = control_text(config, "http");
-    const char *any = dfs_address_is_ipv4(&restore->addr) ? "0.0.0.0" : "[::]";
+    const struct server_place place = {.is_ipv6 = !dfs_address_is_ipv4(&restore->addr),
+                                       .auth_port = restore->addr.port,
+                                       .data_dir = restore->options->data_dir};
+    CONTROL_SCOPED(config)
+    model = control_read_config(json_loads(restore->archive.bundle.files[file].bytes, 0, nullptr));
+    json_t *config = server_config(&model, role, &place);
 
-    if (strcmp(http, "off") != 0)
-        (void)json_object_set_new(
-            config, "http",
-            json_sprintf("%s:%d", strncmp(http, "0.0.0.0:", 8) == 0 ? "0.0.0.0" : "127.0.0.1", port + HTTP_STEP));
-    for (size_t i = 0; i < sizeof dropped / sizeof dropped[0]; i++)
-        (void)json_object_del(config, dropped[i]);
-    control_drop_etcd(config);
-    (void)json_object_update_new(config,
-                                 json_pack("{s:o, s:s, s:s+, s:s+, s:s}", "listen", json_sprintf("%s:%d", any, port),
-                                           "ca", "ca.pem", "certificate", name, ".pem", "key", name, ".key", "data_dir",
-                                           is_auth ? restore->auth_dir.text : restore->meta_dir.text));
-    if (is_auth)
-        (void)json_object_update_new(
-            config, json_pack("{s:s, s:s+}", "ca_key", "ca.key", "control", restore->auth_dir.text, ".control"));
-    else
-        (void)json_object_update_new(config, json_pack("{s:s, s:o}", "root_secret", "root.secret", "auth",
-                                                       json_sprintf("127.0.0.1:%d", restore->addr.port)));
+    if (model.http != nullptr && strcmp(model.http, "off") == 0)
+        (void)json_object_set_new(config, "http", json_string("off"));
     return config;
-}
-
-/* A new identity, because the old ones are about to be revoked. */
-static enum dfs_status write_certificate(struct restore *restore, enum dfs_role role)
-{
-    const struct bundle *bundle = &restore->archive.bundle;
-    const struct dfs_id node = making_id();
-    struct dfs_conf_text chain = {0};
-    struct dfs_cert pair = {0};
-    char *certificate = NULL;
-    enum dfs_status status = dfs_cert_self_signed("dfs", &pair);
-    char *public_key = status == DFS_OK ? dfs_cert_public_key(pair.key) : NULL;
-
-    if (status == DFS_OK)
-        status = dfs_ca_sign(&bundle->ca, public_key, role, &restore->archive.replay.cluster, &node,
-                             dfs_authority_lifetime_s(NULL), &certificate);
-    if (status == DFS_OK) {
-        /* Auth shows the CA to hosts that know only its fingerprint. */
-        dfs_conf_text_add(&chain, "%s%s", certificate, role == DFS_ROLE_AUTH ? bundle->files[BUNDLE_CA].bytes : "");
-        status = making_cert(restore->directory, dfs_role_name(role), &(struct dfs_cert){chain.bytes, pair.key},
-                             &restore->why);
-    } else {
-        dfs_why_set(&restore->why, "cannot sign with the cluster's CA: %s", dfs_ca_reason());
-    }
-    dfs_conf_text_close(&chain);
-    dfs_free(certificate);
-    dfs_free(public_key);
-    dfs_cert_close(&pair);
-    return status;
 }
 
 /* As after a promotion. Otherwise a surviving auth server with later changes would outrank this one. */
@@ -234,27 +172,45 @@ static enum dfs_status write_stores(struct restore *restore, int from)
     for (int file = BUNDLE_ACCOUNTS; file < BUNDLE_FILES && status == DFS_OK; file++)
         status = making_text(restore->auth_dir.text, bundle_names[file], "", restore->archive.bundle.files[file].bytes,
                              &restore->why);
-    return status == DFS_OK ? write_rank(restore) : status;
+    if (status == DFS_OK)
+        status = write_rank(restore);
+    return status;
 }
 
 static enum dfs_status write_files(struct restore *restore, int from)
 {
+    const struct bundle *bundle = &restore->archive.bundle;
+    const struct server_issuer issuer = {
+        .ca = &bundle->ca, .chain = bundle->files[BUNDLE_CA].bytes, .cluster = restore->archive.replay.cluster};
     const char *const directories[] = {restore->directory, restore->options->data_dir, restore->auth_dir.text,
                                        restore->meta_dir.text, NULL};
     enum dfs_status status = service_become(directories, &restore->why);
 
+    /* Only the files of an interrupted restore may be deleted, and the plan is older than the confirmation. */
+    restore->facts.filled = nullptr;
+    if (status == DFS_OK && (status = examine_store(restore, restore->auth_dir.text)) == DFS_OK)
+        status = examine_store(restore, restore->meta_dir.text);
+    if (status == DFS_OK && restore->facts.filled != nullptr && !restore->facts.was_interrupted) {
+        dfs_why_set(&restore->why, "%s is not empty; move it aside, or use another --data-dir", restore->facts.filled);
+        return DFS_EXISTS;
+    }
     if (status == DFS_OK)
-        status = control_write_json(restore->directory, PENDING, config_of(restore, DFS_ROLE_META), &restore->why);
+        status = control_write_json(restore->directory, PENDING, config_of(restore, DFS_ROLE_META, BUNDLE_META_CONFIG),
+                                    &restore->why);
     if (status == DFS_OK)
-        status = visit_stores(restore, true);
+        status = server_store_clear(restore->auth_dir.text, &restore->why);
+    if (status == DFS_OK)
+        status = server_store_clear(restore->meta_dir.text, &restore->why);
     if (status == DFS_OK)
         status = write_stores(restore, from);
     for (int file = 0; file <= BUNDLE_DATA_SECRETS && status == DFS_OK; file++)
-        status = making_text(restore->directory, bundle_names[file], "", restore->archive.bundle.files[file].bytes,
-                             &restore->why);
+        status = making_text(restore->directory, bundle_names[file], "", bundle->files[file].bytes, &restore->why);
+    /* The servers get new identities, because the old ones are about to be revoked. */
     if (status == DFS_OK)
-        status = write_certificate(restore, DFS_ROLE_AUTH);
-    return status == DFS_OK ? write_certificate(restore, DFS_ROLE_META) : status;
+        status = server_certify(&issuer, DFS_ROLE_AUTH, making_id(), restore->directory, &restore->why);
+    if (status == DFS_OK)
+        status = server_certify(&issuer, DFS_ROLE_META, making_id(), restore->directory, &restore->why);
+    return status;
 }
 
 static enum dfs_status commit(struct restore *restore)
@@ -264,36 +220,43 @@ static enum dfs_status commit(struct restore *restore)
         "meta.json" DFS_ORDER_REMOVED, "meta.json" DFS_ORDER_MOVE,    "meta.json.map"};
     const char *directory = restore->directory;
     char name[DFS_SERVER_NAME_BYTES_MAX + 1] = "";
+    const struct control_restored note = {.name = name, .address = restore->options->address};
 
     for (size_t i = 0; i < sizeof stale / sizeof stale[0]; i++)
         control_remove(directory, stale[i]);
     (void)gethostname(name, sizeof name - 1);
-    enum dfs_status status =
-        control_write_json(directory, "auth.json", config_of(restore, DFS_ROLE_AUTH), &restore->why);
+    enum dfs_status status = control_write_json(directory, "auth.json",
+                                                config_of(restore, DFS_ROLE_AUTH, BUNDLE_AUTH_CONFIG), &restore->why);
 
     if (status == DFS_OK)
-        status = control_write_json(directory, CONTROL_RESTORED_FILE,
-                                    json_pack("{s:s, s:s}", "name", name, "address", restore->options->address),
-                                    &restore->why);
+        status = control_write_json(directory, CONTROL_RESTORED_FILE, control_write_restored(&note), &restore->why);
     if (status == DFS_OK)
         status = control_sync_directory(restore->options->data_dir, &restore->why);
     if (status == DFS_OK &&
         rename(control_path(directory, PENDING).text, control_path(directory, "meta.json").text) != 0)
         status = dfs_file_failed(directory, errno, &restore->why);
-    return status == DFS_OK ? control_sync_directory(directory, &restore->why) : status;
+    if (status == DFS_OK)
+        status = control_sync_directory(directory, &restore->why);
+    return status;
 }
+
+/* age starts before this process gives up root, which it may need to read the private key. */
+static enum dfs_status unpack(struct restore *restore, enum dfs_status (*write)(struct restore *restore, int from))
+{
+    int from;
+    enum dfs_status status = archive_begin(&restore->archive, &from, &restore->why);
+
+    if (status == DFS_OK)
+        status = write(restore, from);
+    return archive_end(&restore->archive, status, &restore->why);
+}
+
+/* Steps ------------------------------------------------------------------------------------------------------------ */
 
 static enum dfs_status confirm(struct restore *restore)
 {
     char taken[CLI_TIME_BYTES];
 
-    if (restore->options->yes)
-        return DFS_OK;
-    if (isatty(STDIN_FILENO) != 1) {
-        dfs_why_set(&restore->why, "%s already configures a control host; to set its files aside, use --yes",
-                    restore->directory);
-        return DFS_EXISTS;
-    }
     (void)fprintf(stderr,
                   "This was a control host of the cluster, and may have newer metadata than the archive of %s.\n",
                   cli_time(restore->archive.replay.taken_ms, taken));
@@ -303,17 +266,16 @@ static enum dfs_status confirm(struct restore *restore)
     return DFS_ABORTED;
 }
 
-static enum dfs_status replace_former(struct restore *restore)
+static enum dfs_status set_aside(struct restore *restore)
 {
-    enum dfs_status status = confirm(restore);
+    /* The confirmation may have taken long. */
+    enum dfs_status status = former_check(restore->directory, restore->options->data_dir, &restore->why);
 
-    if (status == DFS_OK) /* the answer may have taken long */
-        status = former_check(restore->directory, restore->options->data_dir, &restore->why);
     if (status != DFS_OK)
         return status;
     /* It would let a retry discard the old data directories. */
     control_remove(restore->directory, PENDING);
-    restore->is_repeated = false;
+    restore->facts.was_interrupted = false;
     status = former_set_aside(restore->directory, restore->options->data_dir, &restore->why);
     for (int file = BUNDLE_CA_KEY; file <= BUNDLE_DATA_SECRETS && status == DFS_OK; file++)
         if (would_lose(restore, file))
@@ -321,70 +283,42 @@ static enum dfs_status replace_former(struct restore *restore)
     return status;
 }
 
-/* It keeps its configuration and certificates, so only the two stores are replaced. */
-static enum dfs_status replace_local_stores(struct restore *restore)
+/* A cluster of dfs local keeps its configuration and certificates. */
+static enum dfs_status replace_stores(struct restore *restore)
 {
-    const struct local_cluster *local = restore->options->local;
-    int from;
+    enum dfs_status status = control_set_aside(restore->meta_dir.text, &restore->why);
 
-    restore->directory = local->directory;
-    restore->auth_dir = control_path(local->directory, "auth");
-    restore->meta_dir = control_path(local->directory, "meta");
-    if (local_count(local, DFS_ROLE_META) > 1) {
-        dfs_why_set(&restore->why,
-                    "the cluster in %s has several metadata servers, so it cannot be restored in place; "
-                    "use another --config-dir and --data-dir",
-                    local->directory);
-        return DFS_BAD_CONFIG;
-    }
-    if (local_is_running(local)) {
-        dfs_why_set(&restore->why, "the cluster in %s is running; stop it with dfs local down", local->directory);
-        return DFS_EXISTS;
-    }
-    enum dfs_status status = confirm(restore);
-
-    if (status == DFS_OK)
-        status = control_set_aside(restore->meta_dir.text, &restore->why);
     if (status == DFS_OK)
         status = control_set_aside(restore->auth_dir.text, &restore->why);
     if (status == DFS_OK)
         status = dfs_directory_make(restore->auth_dir.text, 0700, &restore->why);
+    if (status == DFS_OK)
+        status = unpack(restore, write_stores);
+    return status;
+}
+
+static enum dfs_status apply(struct restore *restore, enum restore_action action)
+{
+    switch (action) {
+    case RESTORE_CONFIRM:
+        return confirm(restore);
+    case RESTORE_SET_ASIDE:
+        return set_aside(restore);
+    case RESTORE_REPLACE_STORES:
+        return replace_stores(restore);
+    case RESTORE_WRITE:
+        break;
+    }
+    const enum dfs_status status = unpack(restore, write_files);
+
     if (status != DFS_OK)
         return status;
-    status = archive_begin(&restore->archive, &from, &restore->why);
-    return archive_end(&restore->archive, status == DFS_OK ? write_stores(restore, from) : status, &restore->why);
+    return commit(restore);
 }
 
-static bool is_of_local_cluster(const struct restore *restore)
-{
-    const struct local_cluster *local = restore->options->local;
+/* The result ------------------------------------------------------------------------------------------------------- */
 
-    return local != NULL && dfs_id_equal(&local->cluster, &restore->archive.replay.cluster);
-}
-
-static enum dfs_status run(struct restore *restore)
-{
-    enum dfs_status status = archive_open(&restore->archive, restore->options, &restore->why);
-    int from;
-
-    replay_close(&restore->archive.replay);
-    if (status == DFS_OK && is_of_local_cluster(restore))
-        return replace_local_stores(restore);
-    if (status == DFS_OK)
-        status = check_host(restore);
-    if (status == DFS_OK)
-        status = check_address(restore);
-    if (status == DFS_OK && restore->is_former)
-        status = replace_former(restore);
-    if (status != DFS_OK)
-        return status;
-    /* age starts before this process gives up root, which it may need to read the private key. */
-    status = archive_begin(&restore->archive, &from, &restore->why);
-    status = archive_end(&restore->archive, status == DFS_OK ? write_files(restore, from) : status, &restore->why);
-    return status == DFS_OK ? commit(restore) : status;
-}
-
-static void print_result(const struct restore *restore, bool as_json)
+static void print_result(const struct restore *restore, const struct plan *plan, bool as_json)
 {
     const struct replay *replay = &restore->archive.replay;
     char taken[CLI_TIME_BYTES];
@@ -394,7 +328,7 @@ static void print_result(const struct restore *restore, bool as_json)
                                  cli_json_number(replay->taken_ms), "address", restore->options->address));
         return;
     }
-    if (is_of_local_cluster(restore)) {
+    if (restore->facts.is_local) {
         char word[CLI_SHOWN_BYTES];
 
         (void)printf("Restored the cluster as of %s; its former auth and meta were renamed to NAME.old-TIME.\n"
@@ -402,7 +336,7 @@ static void print_result(const struct restore *restore, bool as_json)
                      cli_time(replay->taken_ms, taken), cli_shell_word(restore->directory, word));
         return;
     }
-    if (restore->is_former)
+    if (plan_has(plan, RESTORE_SET_ASIDE))
         (void)printf("The former files in %s and %s were renamed to NAME.old-TIME.\n", restore->directory,
                      restore->options->data_dir);
     (void)printf("Restored the cluster as of %s, at %s.\n"
@@ -420,16 +354,30 @@ static void print_result(const struct restore *restore, bool as_json)
                  restore->directory);
 }
 
+static enum dfs_status run(const struct cli *cli, struct restore *restore)
+{
+    enum dfs_status status = gather(restore);
+
+    if (status != DFS_OK)
+        return cli_fail("RESTORE", status, restore->why.text);
+    const struct plan plan = plan_restore(&restore->facts);
+
+    if (plan.status != DFS_OK)
+        return plan_report(&plan, cli, "RESTORE");
+    if (plan_has(&plan, RESTORE_WRITE))
+        status = check_address(restore);
+    for (int i = 0; i < plan.count && status == DFS_OK; i++)
+        status = apply(restore, plan.at[i].action);
+    if (status == DFS_OK)
+        print_result(restore, &plan, cli->json);
+    return cli_report("RESTORE", status, &restore->why);
+}
+
 enum dfs_status cluster_restore(const struct cli *cli, const struct backup_options *options)
 {
-    struct restore restore = {.options = options,
-                              .directory = options->config_dir,
-                              .auth_dir = control_path(options->data_dir, "auth"),
-                              .meta_dir = control_path(options->data_dir, "meta")};
-    const enum dfs_status status = run(&restore);
+    struct restore restore = {.options = options, .directory = options->config_dir};
+    const enum dfs_status status = run(cli, &restore);
 
-    if (status == DFS_OK)
-        print_result(&restore, cli->json);
     archive_close(&restore.archive);
-    return status == DFS_OK ? DFS_OK : cli_fail("cluster restore", status, restore.why.text);
+    return status;
 }

@@ -1,8 +1,7 @@
 #include "apps/cli/backup/former.h"
 
-#include "apps/common/control/local.h"
+#include "apps/common/control/record.h"
 #include "apps/common/os/file.h"
-#include "core/base/mem.h"
 
 #include <stdio.h>
 #include <sys/stat.h>
@@ -15,13 +14,10 @@ static bool is_running(const char *config_dir, const char *data_dir, const char 
     char name[sizeof "meta.json"];
 
     (void)snprintf(name, sizeof name, "%s.json", role);
-    json_t *config = control_read_json(config_dir, name);
-    const char *configured = control_text(config, "data_dir");
-    char *store = dfs_path_beside(control_path(config_dir, name).text, configured);
-    const bool is_locked = configured[0] != '\0' && dfs_directory_is_locked(store);
+    CONTROL_SCOPED(config) config = control_load_config(config_dir, name);
+    DFS_OWNED char *store = dfs_path_beside(control_path(config_dir, name).text, config.data_dir);
+    const bool is_locked = config.data_dir[0] != '\0' && dfs_directory_is_locked(store);
 
-    dfs_free(store);
-    json_decref(config);
     return is_locked || dfs_directory_is_locked(control_path(data_dir, role).text);
 }
 

@@ -166,9 +166,10 @@ static enum dfs_status leave_etcd(struct recovery *recovery)
 {
     const char *directory = recovery->local->directory;
     const struct control_host *own = &recovery->hosts.at[recovery->own];
-    const enum dfs_status status = control_write_json(
-        directory, CONTROL_RESTORED_FILE,
-        json_pack("{s:s, s:o}", "name", own->name, "address", control_address_json("", own->auth)), &recovery->why);
+    const struct control_address_text address = control_address_text(own->auth);
+    const struct control_restored note = {.name = own->name, .address = address.text};
+    const enum dfs_status status =
+        control_write_json(directory, CONTROL_RESTORED_FILE, control_write_restored(&note), &recovery->why);
 
     if (status != DFS_OK)
         return status;
