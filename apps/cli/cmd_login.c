@@ -1,5 +1,6 @@
 /* dfs login, logout, whoami: the token and the certificate that it is bound to. */
 #include "apps/cli/calls.h"
+#include "apps/cli/login.h"
 #include "apps/cli/setup/join_token.h"
 #include "apps/common/os/file.h"
 #include "apps/common/os/password.h"
@@ -202,6 +203,32 @@ static enum dfs_status send_password(struct cli *cli, const char *password_file,
     return require_sealed(&cli->session, what);
 }
 
+static enum dfs_status sign_in(struct cli *cli, struct login *given, const char *user)
+{
+    enum dfs_status status = find_cluster(cli, given);
+
+    if (status == DFS_OK)
+        status = prepare_profile(cli, given, user);
+    dfs_free(given->found_ca);
+    if (status != DFS_OK)
+        return status;
+    return send_password(cli, given->password_file, user);
+}
+
+enum dfs_status cli_login_step(void *login)
+{
+    const struct cli_login *asked = login;
+    struct login given = {
+        .password_file = asked->password_file, .cluster = asked->cluster, .fingerprint = asked->fingerprint};
+    struct cli cli = {.command = cli_find("login"), .profile = asked->profile};
+
+    cli_running()->command = cli.command;
+    const enum dfs_status status = sign_in(&cli, &given, asked->user);
+
+    cli_session_close(&cli.session);
+    return status;
+}
+
 static enum dfs_status log_in(struct cli *cli, struct login *given)
 {
     const char *user = cli->operands[0];
@@ -216,13 +243,8 @@ static enum dfs_status log_in(struct cli *cli, struct login *given)
         return cli_bad_usage(cli, "--auth: %s", why.text);
     if (given->metadata != nullptr && dfs_address_list_read(given->metadata, &list, &why) != DFS_OK)
         return cli_bad_usage(cli, "--metadata: %s", why.text);
-    enum dfs_status status = find_cluster(cli, given);
+    const enum dfs_status status = sign_in(cli, given, user);
 
-    if (status == DFS_OK)
-        status = prepare_profile(cli, given, user);
-    dfs_free(given->found_ca);
-    if (status == DFS_OK)
-        status = send_password(cli, given->password_file, user);
     if (status == DFS_OK && cli->json)
         cli_print_json(
             json_pack("{s:s, s:I}", "user", user, "expires_ms", (json_int_t)profile->token_expires_s * 1000));
