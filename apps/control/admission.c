@@ -1,6 +1,5 @@
 /* Control tokens, and the joins that redeem them. Only the issuing host knows a token, so it cannot be used twice. */
 #include "apps/common/control/host_token.h"
-#include "apps/common/setup/making.h"
 #include "apps/common/os/file.h"
 #include "apps/control/certificates.h"
 #include "apps/control/etcd_admin.h"
@@ -11,19 +10,10 @@
 
 #define NEW_TOKEN "create a new one with: dfs control token "
 
-static json_t *read_tokens(const struct request *request)
+static enum dfs_status write_tokens(struct request *request, const struct control_tokens *tokens)
 {
-    json_t *tokens = control_read_json(request->local->directory, CONTROL_TOKENS_FILE);
-
-    if (json_is_object(tokens))
-        return tokens;
-    json_decref(tokens);
-    return json_object();
-}
-
-static enum dfs_status write_tokens(struct request *request, json_t *tokens)
-{
-    return control_write_json(request->local->directory, CONTROL_TOKENS_FILE, json_incref(tokens), &request->why);
+    return control_write_json(request->local->directory, CONTROL_TOKENS_FILE, control_write_tokens(tokens),
+                              &request->why);
 }
 
 /* A host that has never started may be joined again. */
@@ -31,7 +21,7 @@ static enum dfs_status check_name(struct request *request, const char *name)
 {
     const struct control_hosts *hosts = &request->hosts;
 
-    if (name == NULL || !control_name_is_valid(name))
+    if (!control_name_is_valid(name))
         return REQUEST_REFUSE(request, DFS_BAD_REQUEST, "invalid host name");
     const int at = control_find_name(hosts, name);
 
@@ -45,119 +35,93 @@ static enum dfs_status check_name(struct request *request, const char *name)
     return DFS_OK;
 }
 
-static void add_token(struct request *request, json_t *tokens, const char *name, uint64_t life_s)
+enum dfs_status request_add_tokens(struct request *request, const struct control_token_request *ask)
 {
-    const uint64_t expires_s = dfs_real_wall() / DFS_SECONDS + life_s;
-    char secret[MAKING_PASSWORD_BYTES];
-    char hash[CONTROL_HASH_TEXT_BYTES];
-    char id[sizeof CONTROL_TOKEN_PREFIX + 8];
+    CONTROL_SCOPED(tokens) tokens = control_load_tokens(request->local->directory, CONTROL_TOKENS_FILE);
+    CONTROL_SCOPED(token_reply) reply = {};
+    struct control_draft drafts[DFS_METADATA_MAX];
 
-    making_password(secret);
-    (void)snprintf(id, sizeof id, CONTROL_TOKEN_PREFIX "%.8s", secret);
-    making_password(secret);
-    (void)json_object_set_new(tokens, name,
-                              json_pack("{s:s, s:s, s:I, s:b}", "id", id, "hash",
-                                        control_hash(secret, strlen(secret), hash), "expires_s", (json_int_t)expires_s,
-                                        "witness", json_is_true(json_object_get(request->body, "witness"))));
-    (void)json_object_set_new(request->reply, name, json_sprintf("%s.%s", id, secret));
-    dfs_log(DFS_LOG_INFO, "audit", "control token %s created for %s, valid for %llu s", id, name,
-            (unsigned long long)life_s);
-    dfs_wipe(secret, sizeof secret);
+    if (ask->names.count > DFS_METADATA_MAX)
+        return REQUEST_REFUSE(request, DFS_REFUSED, "a cluster can have at most %d control hosts", DFS_METADATA_MAX);
+    for (size_t i = 0; i < ask->names.count; i++) {
+        const char *name = ask->names.at[i];
+        struct control_token token = {.witness = ask->witness};
+
+        control_token_draw(CONTROL_TOKEN_PREFIX, ask->life_s, &drafts[i], &token);
+        CONTROL_ADD(tokens.by_name, (struct control_token_entry){name, token}); /* it replaces an earlier one */
+        CONTROL_ADD(reply.by_name, (struct control_text_entry){name, drafts[i].text});
+        dfs_log(DFS_LOG_INFO, "audit", "control token %s created for %s, valid for %llu s", token.id, name,
+                (unsigned long long)ask->life_s);
+    }
+    enum dfs_status status = write_tokens(request, &tokens);
+
+    if (status == DFS_OK)
+        status = REQUEST_REPLY(request, token, &reply);
+    dfs_wipe(drafts, sizeof drafts);
+    return status;
 }
 
-enum dfs_status request_token(struct request *request)
+enum dfs_status request_on_token(struct request *request, const struct control_token_request *ask)
 {
-    json_t *names = json_object_get(request->body, "names");
     enum dfs_status status = request_refresh(request);
 
-    for (size_t i = 0; i < json_array_size(names) && status == DFS_OK; i++)
-        status = check_name(request, json_string_value(json_array_get(names, i)));
+    for (size_t i = 0; i < ask->names.count && status == DFS_OK; i++)
+        status = check_name(request, ask->names.at[i]);
     if (status != DFS_OK)
         return status;
-    json_t *tokens = read_tokens(request);
-
-    for (size_t i = 0; i < json_array_size(names); i++)
-        add_token(request, tokens, json_string_value(json_array_get(names, i)),
-                  control_number(request->body, "life_s"));
-    status = write_tokens(request, tokens);
-    json_decref(tokens);
-    return status;
-}
-
-enum dfs_status request_add_token(struct request *request, const char *name, uint64_t life_s)
-{
-    json_t *tokens = read_tokens(request);
-
-    add_token(request, tokens, name, life_s);
-    const enum dfs_status status = write_tokens(request, tokens);
-
-    json_decref(tokens);
-    return status;
+    return request_add_tokens(request, ask);
 }
 
 enum dfs_status request_cancel_token(struct request *request, const char *name)
 {
-    json_t *tokens = read_tokens(request);
-    const bool is_unused = json_object_get(json_object_get(tokens, name), "used_by") == NULL;
-    const enum dfs_status status =
-        is_unused && json_object_del(tokens, name) == 0
-            ? write_tokens(request, tokens)
-            : REQUEST_REFUSE(request, DFS_NOT_FOUND,
-                             "%s is not a control host, or was already removed; see dfs control list", name);
+    CONTROL_SCOPED(tokens) tokens = control_load_tokens(request->local->directory, CONTROL_TOKENS_FILE);
 
-    if (status == DFS_OK) {
-        (void)json_object_set_new(request->reply, "cancelled", json_true());
-        dfs_log(DFS_LOG_INFO, "audit", "control token for %s cancelled", name);
+    for (size_t i = 0; i < tokens.by_name.count; i++) {
+        struct control_token_entry *entry = &tokens.by_name.at[i];
+
+        if (strcmp(entry->key, name) != 0 || entry->value.used_by[0] != '\0')
+            continue;
+        entry->key = nullptr;
+        const enum dfs_status status = write_tokens(request, &tokens);
+
+        if (status == DFS_OK)
+            dfs_log(DFS_LOG_INFO, "audit", "control token for %s cancelled", name);
+        return status;
     }
-    json_decref(tokens);
-    return status;
+    return REQUEST_REFUSE(request, DFS_NOT_FOUND,
+                          "%s is not a control host, or was already removed; see dfs control list", name);
 }
 
 /* Joining ---------------------------------------------------------------------------------------------------------- */
 
-/* The name of the host that the presented token is for; NULL: there is no such token. */
-static const char *find_token(const struct request *request, json_t *tokens)
-{
-    const char *name;
-    json_t *token;
-
-    json_object_foreach(tokens, name, token)
-    {
-        if (dfs_text_equal(request->message->user, dfs_text_of(control_text(token, "id"))) &&
-            control_secret_matches(token, request->message->secret))
-            return name;
-    }
-    return NULL;
-}
-
 /* Binds the token to the sender's certificate and role, in memory. Only that sender can repeat the join. */
-static enum dfs_status claim_token(struct request *request, json_t *token, const char *name, bool is_witness)
+static enum dfs_status claim_token(struct request *request, struct control_token_entry *entry, const char *sender,
+                                   bool is_witness)
 {
-    const char *used_by = control_text(token, "used_by");
-    const bool is_for_witness = json_is_true(json_object_get(token, "witness"));
-    char sender[CONTROL_HASH_TEXT_BYTES];
+    struct control_token *token = &entry->value;
 
-    (void)control_hash(request->peer->fingerprint, DFS_FINGERPRINT_BYTES, sender);
-    if (used_by[0] != '\0' && (strcmp(used_by, sender) != 0 || is_witness != is_for_witness))
+    if (token->used_by[0] != '\0' && (strcmp(token->used_by, sender) != 0 || is_witness != token->witness))
         return REQUEST_REFUSE(request, DFS_DENIED, "this token was already used; " NEW_TOKEN "NAME");
-    if (dfs_real_wall() / DFS_SECONDS >= control_number(token, "expires_s"))
-        return REQUEST_REFUSE(request, DFS_DENIED, "this token has expired; " NEW_TOKEN "%s", name);
-    if (is_for_witness && !is_witness)
+    if (control_token_has_expired(token))
+        return REQUEST_REFUSE(request, DFS_DENIED, "this token has expired; " NEW_TOKEN "%s", entry->key);
+    if (token->witness && !is_witness)
         return REQUEST_REFUSE(request, DFS_DENIED, "this token is only for a witness; add --witness");
-    (void)json_object_update_new(token, json_pack("{s:s, s:b}", "used_by", sender, "witness", is_witness));
+    token->used_by = sender;
+    token->witness = is_witness;
     return DFS_OK;
 }
 
-static enum dfs_status describe_host(struct request *request, const char *name, bool is_witness,
+static enum dfs_status describe_host(struct request *request, const char *name, const struct control_join_request *ask,
                                      struct control_host *host)
 {
-    const enum dfs_status status =
-        dfs_address_resolve(control_text(request->body, "address"), &host->etcd, &request->why);
+    const enum dfs_status status = dfs_address_resolve(ask->address, &host->etcd, &request->why);
 
     (void)snprintf(host->name, sizeof host->name, "%s", name);
-    host->flags = DFS_HOST_JOINING | (is_witness ? DFS_HOST_WITNESS : 0);
+    host->flags = DFS_HOST_JOINING;
     host->auth_node = control_id_of(request->peer->fingerprint, DFS_ROLE_AUTH);
-    if (!is_witness) {
+    if (ask->witness) {
+        host->flags |= DFS_HOST_WITNESS;
+    } else {
         host->meta_node = control_id_of(request->peer->fingerprint, DFS_ROLE_META);
         host->meta = host->auth = host->etcd;
         host->meta.port++;
@@ -166,9 +130,9 @@ static enum dfs_status describe_host(struct request *request, const char *name, 
     return status;
 }
 
-static enum dfs_status check_release(struct request *request)
+static enum dfs_status check_release(struct request *request, const char *release)
 {
-    const struct control_release joining = control_release_of(control_text(request->body, "etcd"));
+    const struct control_release joining = control_release_of(release);
     struct control_members members;
     struct control_etcd etcd;
 
@@ -187,22 +151,24 @@ static enum dfs_status check_release(struct request *request)
                           joining.text, cluster.text);
 }
 
-enum dfs_status request_check_newcomer(struct request *request, const char *name)
+enum dfs_status request_check_newcomer(struct request *request, const char *name, const char *etcd)
 {
     const enum dfs_status status = check_name(request, name);
 
-    return status == DFS_OK ? check_release(request) : status;
+    if (status != DFS_OK)
+        return status;
+    return check_release(request, etcd);
 }
 
 /* The first host enters the list with the address at which the second one has reached it. */
-static enum dfs_status add_first_host(struct request *request)
+static enum dfs_status add_first_host(struct request *request, const char *reached)
 {
     struct control_hosts *hosts = &request->hosts;
     struct dfs_addr addr;
 
     if (hosts->count > 1 || (hosts->flags & CONTROL_COMMITTED) != 0)
         return DFS_OK;
-    const enum dfs_status status = dfs_address_resolve(control_text(request->body, "reached"), &addr, &request->why);
+    const enum dfs_status status = dfs_address_resolve(reached, &addr, &request->why);
 
     if (status != DFS_OK)
         return status;
@@ -235,55 +201,66 @@ static enum dfs_status add_host(struct request *request, const struct control_ho
     return DFS_OK;
 }
 
-static enum dfs_status add_files(struct request *request, bool is_witness)
+/* `texts` keeps what the reply points to. */
+static enum dfs_status add_files(struct request *request, bool is_witness, struct control_join_reply *reply,
+                                 json_t *texts)
 {
     const struct control_local *local = request->local;
     const struct {
+        const char **field;
         const char *name;
-        const char *path; /* NULL: the same name here */
+        const char *path; /* nullptr: the same name here */
         bool is_sent;
     } files[] = {
-        {"ca.pem", local->auth.ca, true},
-        {CONTROL_ETCD_CA, NULL, true},
-        {CONTROL_ETCD_CA_KEY, NULL, !is_witness},
-        {"ca.key", local->auth.ca_key, !is_witness},
-        {"root.secret", local->meta.root_secret, !is_witness},
-        {"data.secrets", local->meta.data_secrets, !is_witness && dfs_file_exists(local->meta.data_secrets)},
-        {"auth.json", NULL, !is_witness},
-        {"meta.json", NULL, !is_witness},
+        {&reply->ca, "ca.pem", local->auth.ca, true},
+        {&reply->etcd_ca, CONTROL_ETCD_CA, nullptr, true},
+        {&reply->etcd_ca_key, CONTROL_ETCD_CA_KEY, nullptr, !is_witness},
+        {&reply->ca_key, "ca.key", local->auth.ca_key, !is_witness},
+        {&reply->root_secret, "root.secret", local->meta.root_secret, !is_witness},
+        {&reply->data_secrets, "data.secrets", local->meta.data_secrets,
+         !is_witness && dfs_file_exists(local->meta.data_secrets)},
+        {&reply->auth_config, "auth.json", nullptr, !is_witness},
+        {&reply->meta_config, "meta.json", nullptr, !is_witness},
     };
 
     for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
+        if (!files[i].is_sent)
+            continue;
         const struct control_path same = control_path(local->directory, files[i].name);
-        const char *path = files[i].path != NULL ? files[i].path : same.text;
+        json_t *text = control_read_text(files[i].path != nullptr ? files[i].path : same.text);
 
-        if (files[i].is_sent && json_object_set_new(request->reply, files[i].name, control_read_text(path)) != 0)
+        if (json_array_append_new(texts, text) != 0)
             return REQUEST_REFUSE(request, DFS_REFUSED, "%s cannot read its %s", local->name, files[i].name);
+        *files[i].field = json_string_value(text);
     }
     return DFS_OK;
 }
 
-static enum dfs_status admit(struct request *request, json_t *tokens, const char *name)
+static enum dfs_status admit(struct request *request, const struct control_join_request *ask,
+                             const struct control_tokens *tokens, struct control_token_entry *entry)
 {
-    const bool is_witness = json_is_true(json_object_get(request->body, "witness"));
-    struct control_host host = {0};
-    enum dfs_status status = claim_token(request, json_object_get(tokens, name), name, is_witness);
+    struct control_join_reply reply = {.name = entry->key, .cluster = request->local->meta.cluster};
+    json_auto_t *texts = json_array();
+    DFS_OWNED char *certificate = nullptr;
+    char sender[CONTROL_HASH_TEXT_BYTES];
+    struct control_host host = {};
+    enum dfs_status status = claim_token(
+        request, entry, control_hash(request->peer->fingerprint, DFS_FINGERPRINT_BYTES, sender), ask->witness);
 
     if (status == DFS_OK)
-        status = describe_host(request, name, is_witness, &host);
+        status = describe_host(request, entry->key, ask, &host);
     if (status == DFS_OK)
         status = request_refresh(request);
     if (status == DFS_OK)
-        status = request_check_newcomer(request, name);
+        status = request_check_newcomer(request, entry->key, ask->etcd);
     if (status == DFS_OK)
-        status = add_first_host(request);
+        status = add_first_host(request, ask->reached);
     if (status == DFS_OK)
         status = add_host(request, &host);
     if (status == DFS_OK)
-        status = add_files(request, is_witness);
+        status = add_files(request, ask->witness, &reply, texts);
     if (status == DFS_OK)
-        status = certificates_sign(request->local, &host, control_text(request->body, "public_key"), request->reply,
-                                   &request->why);
+        status = certificates_sign(request->local, &host, ask->public_key, &certificate, &request->why);
     /* The secrets leave only after the token is spent and the host is in the journal. */
     if (status == DFS_OK)
         status = write_tokens(request, tokens);
@@ -291,27 +268,26 @@ static enum dfs_status admit(struct request *request, json_t *tokens, const char
         status = control_store_hosts(request->local, &request->hosts, &request->why);
     if (status != DFS_OK)
         return status;
-    (void)json_object_update_new(request->reply, json_pack("{s:s, s:o, s:o}", "name", name, "cluster",
-                                                           making_id_json(&request->local->meta.cluster), "list",
-                                                           control_hosts_to_json(&request->hosts)));
-    dfs_log(DFS_LOG_INFO, "audit", "control token %s used by %s from %s, %s",
-            control_text(json_object_get(tokens, name), "id"), name, request->from,
-            is_witness ? "a witness" : "which receives the cluster's secrets");
-    return DFS_OK;
+    dfs_log(DFS_LOG_INFO, "audit", "control token %s used by %s from %s, %s", entry->value.id, entry->key,
+            request->from, ask->witness ? "a witness" : "which receives the cluster's secrets");
+    reply.list = request->hosts;
+    reply.certificate = certificate;
+    return REQUEST_REPLY(request, join, &reply);
 }
 
-enum dfs_status request_join(struct request *request)
+enum dfs_status request_on_join(struct request *request, const struct control_join_request *ask)
 {
-    json_t *tokens = read_tokens(request);
-    const char *name = find_token(request, tokens);
-    const enum dfs_status status =
-        name != NULL
-            ? admit(request, tokens, name)
-            : REQUEST_REFUSE(request, DFS_DENIED,
-                             "this token is unknown here; join through the host that created it, or " NEW_TOKEN "NAME");
+    CONTROL_SCOPED(tokens) tokens = control_load_tokens(request->local->directory, CONTROL_TOKENS_FILE);
+    enum dfs_status status = REQUEST_REFUSE(
+        request, DFS_DENIED, "this token is unknown here; join through the host that created it, or " NEW_TOKEN "NAME");
 
+    for (size_t i = 0; i < tokens.by_name.count; i++) {
+        if (control_token_matches(&tokens.by_name.at[i].value, request->message->user, request->message->secret)) {
+            status = admit(request, ask, &tokens, &tokens.by_name.at[i]);
+            break;
+        }
+    }
     if (status == DFS_DENIED)
         dfs_log(DFS_LOG_WARNING, "audit", "join from %s refused: %s", request->from, request->why.text);
-    json_decref(tokens);
     return status;
 }

@@ -14,23 +14,20 @@ static enum dfs_status read_pem(const struct control_local *local, const char *n
 }
 
 enum dfs_status certificates_sign(const struct control_local *local, const struct control_host *host,
-                                  const char *public_key, json_t *reply, struct dfs_why *ret_why)
+                                  const char *public_key, char **ret_certificate, struct dfs_why *ret_why)
 {
     const uint64_t life_s = (uint64_t)local->auth.settings.certificate_lifetime_ns / DFS_SECONDS;
     struct dfs_addr addrs[1 + CONTROL_FORMER_MAX] = {host->etcd};
     struct dfs_cert ca = {0};
-    char *certificate = NULL;
     enum dfs_status status = read_pem(local, CONTROL_ETCD_CA, &ca.certificate, ret_why);
 
     if (status == DFS_OK)
         status = read_pem(local, CONTROL_ETCD_CA_KEY, &ca.key, ret_why);
     memcpy(addrs + 1, host->former, sizeof host->former);
-    if (status == DFS_OK && (status = dfs_ca_sign_host(&ca, public_key, host->name, &host->auth_node, addrs,
-                                                       1 + (size_t)host->former_count, life_s, &certificate)) != DFS_OK)
+    if (status == DFS_OK &&
+        (status = dfs_ca_sign_host(&ca, public_key, host->name, &host->auth_node, addrs, 1 + (size_t)host->former_count,
+                                   life_s, ret_certificate)) != DFS_OK)
         dfs_why_set(ret_why, "cannot issue a certificate for etcd: %s", dfs_ca_reason());
-    if (status == DFS_OK)
-        (void)json_object_set_new(reply, "certificate", json_string(certificate));
-    dfs_free(certificate);
     dfs_cert_close(&ca);
     return status;
 }
@@ -57,21 +54,18 @@ bool certificates_are_due(const struct control_local *local, const struct contro
            !certificates_have_address(local, own);
 }
 
-static enum dfs_status obtain(const struct control_local *local, const struct control_hosts *hosts, int own,
-                              const char *public_key, json_t **ret_reply, struct dfs_why *ret_why)
+static enum dfs_status ask_for_renewal(const struct control_local *local, const struct control_hosts *hosts,
+                                       const char *public_key, struct dfs_why *ret_why)
 {
+    const struct control_renew_request ask = {.public_key = public_key};
+    CONTROL_SCOPED(renew_reply) reply = {};
     enum dfs_status status = DFS_UNREACHABLE;
 
-    if (!local->is_witness) {
-        *ret_reply = json_object();
-        return certificates_sign(local, &hosts->at[own], public_key, *ret_reply, ret_why);
-    }
-    for (int i = 0; i < hosts->count && status != DFS_OK; i++) {
+    for (int i = 0; i < hosts->count; i++) {
         const struct control_route route = control_route_to(local, &hosts->at[i]);
 
-        if (control_serves(&hosts->at[i]))
-            status = control_ask(&route, json_pack("{s:s, s:s}", "verb", "renew", "public_key", public_key), ret_reply,
-                                 ret_why);
+        if (control_serves(&hosts->at[i]) && (status = control_ask_renew(&route, &ask, &reply, ret_why)) == DFS_OK)
+            return control_write_text(local->directory, CONTROL_ETCD_CERTIFICATE, reply.certificate, ret_why);
     }
     return status;
 }
@@ -79,22 +73,20 @@ static enum dfs_status obtain(const struct control_local *local, const struct co
 enum dfs_status certificates_renew(const struct control_local *local, const struct control_hosts *hosts, int own,
                                    struct dfs_why *ret_why)
 {
-    struct dfs_cert pair = {0};
-    json_t *reply = NULL;
+    [[gnu::cleanup(dfs_cert_close)]] struct dfs_cert pair = {};
     enum dfs_status status = read_pem(local, CONTROL_ETCD_KEY, &pair.key, ret_why);
 
     if (status != DFS_OK)
         return status;
-    char *public_key = dfs_cert_public_key(pair.key);
+    DFS_OWNED char *public_key = dfs_cert_public_key(pair.key);
 
-    status = obtain(local, hosts, own, public_key != NULL ? public_key : "", &reply, ret_why);
-    if (status == DFS_OK)
-        status =
-            control_write_text(local->directory, CONTROL_ETCD_CERTIFICATE, control_text(reply, "certificate"), ret_why);
-    json_decref(reply);
-    dfs_free(public_key);
-    dfs_cert_close(&pair);
-    return status;
+    if (local->is_witness)
+        return ask_for_renewal(local, hosts, public_key, ret_why);
+    status =
+        certificates_sign(local, &hosts->at[own], public_key != NULL ? public_key : "", &pair.certificate, ret_why);
+    if (status != DFS_OK)
+        return status;
+    return control_write_text(local->directory, CONTROL_ETCD_CERTIFICATE, pair.certificate, ret_why);
 }
 
 /* A witness has no CA key, so each host signs with its own. etcd trusts the file, and checks no signature. */

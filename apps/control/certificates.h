@@ -8,9 +8,9 @@
 enum dfs_status certificates_create(const struct control_local *local, const struct control_host *own,
                                     struct dfs_why *ret_why);
 
-/* Sets "certificate" in `reply`. */
+/* The caller frees *ret_certificate. */
 enum dfs_status certificates_sign(const struct control_local *local, const struct control_host *host,
-                                  const char *public_key, json_t *reply, struct dfs_why *ret_why);
+                                  const char *public_key, char **ret_certificate, struct dfs_why *ret_why);
 
 /* Whether this host's certificate is unreadable, irrevocable, for another address, or past two thirds of its life. */
 bool certificates_are_due(const struct control_local *local, const struct control_host *own);

@@ -16,7 +16,7 @@
 struct conn {
     struct dfs_list link;
     struct dfs_link wire;
-    char from[DFS_ADDRESS_TEXT_BYTES];
+    struct dfs_addr from;
     dfs_time_ns close_at;
     bool has_asked; /* a connection carries one request */
 };
@@ -48,12 +48,12 @@ static void conn_free(struct conn *conn, bool is_open)
 
 static void answer(const struct listener *listener, struct conn *conn, const struct dfs_incoming *in)
 {
-    const struct dfs_m_control *message = in->body;
+    const struct control_address_text from = control_address_text(conn->from);
     struct request request = {.local = listener->local,
                               .peer = &conn->wire.peer,
-                              .from = conn->from,
-                              .message = message,
-                              .body = json_loadb(message->json.at, message->json.count, 0, NULL),
+                              .addr = conn->from,
+                              .from = from.text,
+                              .message = in->body,
                               .reply = json_object()};
     enum dfs_status status = request_handle(&request);
     char *text = status == DFS_OK ? json_dumps(request.reply, JSON_COMPACT) : NULL;
@@ -70,7 +70,6 @@ static void answer(const struct listener *listener, struct conn *conn, const str
     if (text != NULL)
         dfs_wipe(text, strlen(text));
     free(text);
-    json_decref(request.body);
     json_decref(request.reply);
 }
 
@@ -95,7 +94,7 @@ static dfs_time_ns step(void *machine, const struct dfs_event *event)
     if (event->kind == DFS_EV_ACCEPT) {
         conn = dfs_alloc_zero(sizeof *conn);
         conn->close_at = dfs_time_add(event->mono, CONTROL_COMMAND_NS);
-        dfs_address_print(event->net.addr, conn->from);
+        conn->from = *event->net.addr;
         dfs_list_push(&listener->conns, &conn->link);
         dfs_link_open(&conn->wire, &listener->env, NULL, &listener->links, event->net.conn, event->net.peer, conn);
     } else if (event->kind == DFS_EV_RECV) {

@@ -1,22 +1,15 @@
 #include "apps/control/request.h"
 
-#include "apps/common/auth/stored_rank.h"
-#include "apps/common/control/moves.h"
-#include "apps/common/control/primary.h"
-#include "apps/common/daemon/line_socket.h"
-#include "apps/common/own_address.h"
-#include "apps/common/setup/making.h"
-#include "apps/control/certificates.h"
-#include "apps/control/data_secrets.h"
-#include "apps/control/etcd_admin.h"
-#include "apps/control/findings.h"
-#include "apps/control/obstacles.h"
-#include "apps/control/search.h"
-
-#include <string.h>
+#include "apps/common/control/host_token.h"
 
 /* Agents change the list too, so a compare-and-swap may fail. */
 #define ATTEMPTS 5
+
+enum dfs_status request_reply(struct request *request, json_t *take_reply)
+{
+    (void)json_object_update_new(request->reply, take_reply);
+    return DFS_OK;
+}
 
 enum dfs_status request_refresh(struct request *request)
 {
@@ -28,31 +21,33 @@ enum dfs_status request_refresh(struct request *request)
     return status;
 }
 
-/* Other control hosts ---------------------------------------------------------------------------------------------- */
+/* Senders ---------------------------------------------------------------------------------------------------------- */
 
-static bool is_from_metadata(const struct request *request)
+bool request_is_from_metadata(const struct request *request)
 {
     return request->peer->kind == DFS_PEER_NODE && request->peer->role == DFS_ROLE_META;
 }
 
 static struct dfs_id sender_id(const struct request *request)
 {
-    return is_from_metadata(request) ? request->peer->node : control_id_of(request->peer->fingerprint, DFS_ROLE_AUTH);
+    if (request_is_from_metadata(request))
+        return request->peer->node;
+    return control_id_of(request->peer->fingerprint, DFS_ROLE_AUTH);
 }
 
-/* NULL: it is not in the list. Only a witness may use its self-signed certificate. */
-static struct control_host *sender_of(struct request *request)
+/* Only a witness may use its self-signed certificate. */
+bool request_find_sender(struct request *request)
 {
     const struct dfs_id id = sender_id(request);
     const int at = control_find_node(&request->hosts, &id);
 
-    return at >= 0 && control_is(&request->hosts.at[at], DFS_HOST_WITNESS) != is_from_metadata(request)
-               ? &request->hosts.at[at]
-               : NULL;
+    request->sender = nullptr;
+    if (at >= 0 && control_is(&request->hosts.at[at], DFS_HOST_WITNESS) != request_is_from_metadata(request))
+        request->sender = &request->hosts.at[at];
+    return request->sender != nullptr;
 }
 
-/* Checks the sender against the current list, because it may just have joined or been removed. */
-static enum dfs_status confirm_sender(struct request *request, struct control_host **ret_sender)
+enum dfs_status request_confirm_sender(struct request *request)
 {
     const struct dfs_id id = sender_id(request);
     const enum dfs_status status = request_refresh(request);
@@ -61,316 +56,97 @@ static enum dfs_status confirm_sender(struct request *request, struct control_ho
         return status;
     if (control_is_revoked(&request->hosts, &id))
         return REQUEST_REFUSE(request, DFS_FENCED, "this control host was removed from the cluster");
-    *ret_sender = sender_of(request);
-    return *ret_sender != NULL ? DFS_OK
-                               : REQUEST_REFUSE(request, DFS_DENIED, "only control hosts may send this request");
+    if (!request_find_sender(request))
+        return REQUEST_REFUSE(request, DFS_DENIED, "only control hosts may send this request");
+    return DFS_OK;
 }
 
-/* "accounts" is the edition of this host's copy; 0: it has no complete one. */
-static json_t *auth_state(const struct control_local *local)
+static enum dfs_status confirm_forwarder(struct request *request, const char *verb)
 {
-    const struct dfs_auth_rank rank = dfs_stored_rank(&local->auth);
-
-    return json_pack("{s:b, s:I}", "primary", rank.place == DFS_AUTH_FIRST, "accounts",
-                     (json_int_t)(rank.heard_s != 0 ? dfs_auth_edition(rank.turn, rank.changes) : 0));
-}
-
-/* Nobody can call a witness to confirm its address, so its word counts. */
-static enum dfs_status exchange_addresses(struct request *request, const struct control_host *sender)
-{
-    const int own = control_find_node(&request->hosts, &request->local->node);
-    struct dfs_addr addr;
-
-    if (own >= 0 && dfs_address_is_own(&request->hosts.at[own].etcd))
-        (void)json_object_set_new(request->reply, "address", control_address_json("", request->hosts.at[own].etcd));
-    if (dfs_address_resolve(request->from, &addr, NULL) == DFS_OK && !dfs_address_has_ip_of(&addr, &sender->etcd))
-        search_suggest(&sender->auth_node, &addr);
-    const char *claim = control_text(request->body, "address");
-    const bool is_numeric = claim[0] == '[' || claim[strspn(claim, "0123456789.:")] == '\0';
-
-    if (!control_is(sender, DFS_HOST_WITNESS) || !is_numeric || dfs_address_resolve(claim, &addr, NULL) != DFS_OK ||
-        addr.port != sender->etcd.port)
-        return DFS_OK;
-    return control_moves_record(request->local->directory, sender, &addr, &request->why);
-}
-
-static enum dfs_status on_state(struct request *request)
-{
-    struct control_host *sender = sender_of(request);
-    const bool wants_secrets = is_from_metadata(request) && json_object_get(request->body, "highest_secret") != NULL;
-    json_t *secrets =
-        wants_secrets ? data_secrets_above(request->local, control_number(request->body, "highest_secret")) : NULL;
-    enum dfs_status status = sender == NULL || secrets != NULL ? confirm_sender(request, &sender) : DFS_OK;
-
-    if (status == DFS_OK)
-        status = exchange_addresses(request, sender);
-    if (status == DFS_OK) {
-        (void)json_object_update_new(request->reply, auth_state(request->local));
-        (void)json_object_set_new(request->reply, "etcd_finding",
-                                  json_string(findings_of_etcd(request->local->directory).text));
-        (void)json_object_set_new(request->reply, "list", control_hosts_to_json(&request->hosts));
-        if (control_is(sender, DFS_HOST_WITNESS))
-            obstacles_report_witness(request->local->directory, sender->name, control_text(request->body, "obstacle"));
-        if (secrets != NULL && !control_is(sender, CONTROL_HOST_LEAVING)) {
-            (void)json_object_set(request->reply, "secrets", secrets);
-            dfs_log(DFS_LOG_INFO, "audit", "data secrets sent to %s at %s", sender->name, request->from);
-        }
-    }
-    json_decref(secrets);
-    return status;
-}
-
-static enum dfs_status on_member(struct request *request)
-{
-    struct control_host *sender = NULL;
-
-    return confirm_sender(request, &sender);
-}
-
-static enum dfs_status on_started(struct request *request)
-{
-    struct control_host *sender = NULL;
-    const enum dfs_status status = confirm_sender(request, &sender);
-
-    if (status != DFS_OK || !control_is(sender, DFS_HOST_JOINING))
-        return status;
-    sender->flags &= ~DFS_HOST_JOINING;
-    return control_store_hosts(request->local, &request->hosts, &request->why);
-}
-
-static enum dfs_status on_renew(struct request *request)
-{
-    struct control_host *sender = NULL;
-    const enum dfs_status status = confirm_sender(request, &sender);
+    const enum dfs_status status = request_confirm_sender(request);
 
     if (status != DFS_OK)
         return status;
-    return certificates_sign(request->local, sender, control_text(request->body, "public_key"), request->reply,
-                             &request->why);
-}
-
-/* Commands that another control host forwards to the primary ------------------------------------------------------- */
-
-static enum dfs_status confirm_forwarder(struct request *request)
-{
-    struct control_host *sender = NULL;
-    const enum dfs_status status = confirm_sender(request, &sender);
-
-    if (status != DFS_OK)
-        return status;
-    if (control_is(sender, DFS_HOST_WITNESS | CONTROL_HOST_LEAVING))
+    if (control_is(request->sender, DFS_HOST_WITNESS | CONTROL_HOST_LEAVING))
         return REQUEST_REFUSE(request, DFS_DENIED, "run this command on a control host that stays, and is no witness");
     if (control_find_flag(&request->hosts, DFS_HOST_PRIMARY) !=
         control_find_node(&request->hosts, &request->local->node))
         return REQUEST_REFUSE(request, DFS_UNAVAILABLE, "another host has just become the primary; retry");
-    dfs_log(DFS_LOG_INFO, "audit", "command \"%s\" forwarded by %s", control_text(request->body, "verb"), sender->name);
+    dfs_log(DFS_LOG_INFO, "audit", "command \"%s\" forwarded by %s", verb, request->sender->name);
     return DFS_OK;
 }
 
-static enum dfs_status on_accounts(struct request *request)
+static enum dfs_status confirm_token(struct request *request)
 {
-    struct dfs_conf_text reply = {0};
-    enum dfs_status status = confirm_forwarder(request);
-
-    if (status == DFS_OK)
-        status = dfs_line_socket_ask(request->local->auth.control, control_text(request->body, "line"),
-                                     CONTROL_ACCOUNTS_MS, &reply, &request->why);
-    if (status == DFS_OK)
-        (void)json_object_set_new(request->reply, "line", json_string(reply.bytes));
-    dfs_conf_text_close(&reply);
-    return status;
+    if (host_token_find(request->local->directory, request->message->user, request->message->secret, &request->token))
+        return request_refresh(request);
+    dfs_log(DFS_LOG_WARNING, "audit", "join from %s refused: unknown or expired host token", request->from);
+    return REQUEST_REFUSE(request, DFS_DENIED,
+                          "the token has expired, or %s did not create it; get a new line with: dfs host token",
+                          request->local->name);
 }
 
-static enum dfs_status on_secret(struct request *request)
+static enum dfs_status authorize(struct request *request, enum request_senders senders, const char *verb)
 {
-    const char *const arguments[] = {"cluster", "secret", "--config-dir", request->local->directory, NULL};
-    uint32_t number = 0;
-    enum dfs_status status = confirm_forwarder(request);
+    const bool is_own = request_is_from_metadata(request) && dfs_id_equal(&request->peer->node, &request->local->node);
 
-    if (status == DFS_OK && making_run("dfs", arguments, NULL) != 0)
-        return REQUEST_REFUSE(request, DFS_REFUSED, "dfs cluster secret failed there; see the log of its dfs-control");
-    if (status == DFS_OK)
-        status = data_secrets_highest(request->local, &number, &request->why);
-    (void)json_object_set_new(request->reply, "number", json_integer(number));
-    return status;
-}
-
-/* Commands on this host -------------------------------------------------------------------------------------------- */
-
-/* NULL: its agent does not respond. */
-static json_t *auth_state_of(const struct request *request, const struct control_host *host)
-{
-    const struct control_route route = control_route_to(request->local, host);
-    json_t *state = NULL;
-
-    if (dfs_id_equal(&host->meta_node, &request->local->node))
-        return auth_state(request->local);
-    return control_ask(&route, json_pack("{s:s}", "verb", "state"), &state, NULL) == DFS_OK ? state : NULL;
-}
-
-/* What the list does not tell about a host; NULL: nothing is wrong. */
-static const char *trouble_of(const struct request *request, const struct control_members *members, int index)
-{
-    const struct control_host *host = &request->hosts.at[index];
-    const struct control_member *member = &members->at[index];
-
-    /* A member that has started without a majority answers no request. */
-    if (control_is(host, CONTROL_HOST_VOTER) && !member->is_healthy) {
-        json_t *state = member->size_bytes == 0 && control_serves(host) ? auth_state_of(request, host) : NULL;
-        const bool runs = state != NULL;
-
-        json_decref(state);
-        if (member->size_bytes > 0 || (runs && !members->is_known))
-            return "no majority";
-        return runs ? "not ready" : "down";
+    if (request->peer->kind == DFS_PEER_NONE || (senders == SENDERS_THIS_HOST && !is_own))
+        return REQUEST_REFUSE(request, DFS_DENIED, "the certificate does not authorize this request");
+    switch (senders) {
+    case SENDERS_CONTROL_HOSTS:
+        return request_confirm_sender(request);
+    case SENDERS_FORWARDERS:
+        return confirm_forwarder(request, verb);
+    case SENDERS_HOST_TOKENS:
+        return confirm_token(request);
+    case SENDERS_THIS_HOST:
+    case SENDERS_ANYONE:
+        break;
     }
-    if (host->member != 0 && (!member->is_healthy || !etcd_admin_keeps_up(request->local, host, members)))
-        return "not ready";
-    if (!control_serves(host))
-        return NULL;
-    json_t *state = auth_state_of(request, host);
-    const bool is_promoting = control_is(host, DFS_HOST_PRIMARY) && !json_is_true(json_object_get(state, "primary"));
-    const char *trouble = state == NULL ? "down" : is_promoting ? "promoting" : NULL;
-
-    json_decref(state);
-    return trouble;
-}
-
-enum dfs_status request_list(struct request *request)
-{
-    struct control_hosts *hosts = &request->hosts;
-    struct control_members members;
-    json_t *troubles = json_object();
-
-    if (request_refresh(request) != DFS_OK) {
-        hosts->leader = (struct dfs_id){{0}};
-        (void)json_object_set_new(request->reply, "stale", json_string(request->why.text));
-    }
-    etcd_admin_observe(request->local, hosts, &members, NULL);
-    for (int i = 0; i < hosts->count; i++)
-        (void)json_object_set_new(troubles, hosts->at[i].name, json_string(trouble_of(request, &members, i)));
-    (void)json_object_set_new(request->reply, "list", control_hosts_to_json(hosts));
-    (void)json_object_set_new(request->reply, "troubles", troubles);
     return DFS_OK;
 }
 
-/* The responding secondary with the newest accounts, preferably this host; -1: none. */
-static int next_primary(const struct request *request, uint64_t *ret_edition)
-{
-    const struct control_hosts *hosts = &request->hosts;
-    const int own = control_find_node(hosts, &request->local->node);
-    uint64_t newest = 0;
-    int best = -1;
+/* Dispatch --------------------------------------------------------------------------------------------------------- */
 
-    for (int i = 0; i < hosts->count; i++) {
-        json_t *state = control_serves(&hosts->at[i]) ? auth_state_of(request, &hosts->at[i]) : NULL;
-        const uint64_t edition = control_number(state, "accounts");
-
-        if (edition > newest || (edition == newest && edition > 0 && i == own)) {
-            newest = edition;
-            best = i;
-        }
-        json_decref(state);
+#define RECORD(...)
+#define REQUEST(name, ...) \
+    static enum dfs_status handle_##name(struct request *request, json_t *body) \
+    { \
+        CONTROL_SCOPED(name##_request) ask = control_read_##name##_request(json_incref(body)); \
+        if (ask.is_malformed) \
+            return REQUEST_REFUSE(request, DFS_BAD_REQUEST, \
+                                  "a value of the request \"" #name "\" has the wrong type"); \
+        return request_on_##name(request, &ask); \
     }
-    *ret_edition = newest;
-    return best;
-}
+#include "apps/common/control/schema.def"
 
-static enum dfs_status check_removal(struct request *request, int at)
-{
-    const struct control_hosts *hosts = &request->hosts;
-    struct control_members members;
-
-    etcd_admin_observe(request->local, hosts, &members, NULL);
-    const char *obstacle = control_removal_obstacle(hosts, &members, at);
-
-    if (obstacle == NULL && dfs_id_equal(&hosts->at[at].meta_node, &request->local->node))
-        obstacle = "it is this host; run the command on a control host that stays";
-    if (obstacle != NULL)
-        return REQUEST_REFUSE(request, DFS_REFUSED, "cannot remove %s: %s", hosts->at[at].name, obstacle);
-    return DFS_OK;
-}
-
-static enum dfs_status on_removable(struct request *request)
-{
-    const enum dfs_status status = request_refresh(request);
-    const int at = control_find_name(&request->hosts, control_text(request->body, "name"));
-
-    if (status != DFS_OK || at < 0 || control_is(&request->hosts.at[at], CONTROL_HOST_LEAVING))
-        return status;
-    return check_removal(request, at);
-}
-
-static enum dfs_status begin_removal(struct request *request, int at)
-{
-    struct control_hosts *hosts = &request->hosts;
-    struct control_host *host = &hosts->at[at];
-
-    if (check_removal(request, at) != DFS_OK)
-        return DFS_REFUSED;
-    host->flags |= CONTROL_HOST_LEAVING;
-    if (control_is(host, DFS_HOST_PRIMARY)) {
-        uint64_t edition;
-        const int next = next_primary(request, &edition);
-
-        if (next < 0)
-            return REQUEST_REFUSE(
-                request, DFS_REFUSED,
-                "cannot remove %s: no other running host has a copy of the accounts; start dfs-auth here", host->name);
-        (void)json_object_set_new(request->reply, "loses_accounts", json_boolean(edition < hosts->auth_edition));
-        host->flags &= ~DFS_HOST_PRIMARY;
-        hosts->at[next].flags |= DFS_HOST_PRIMARY;
-    }
-    const enum dfs_status status = control_store_hosts(request->local, hosts, &request->why);
-
-    if (status == DFS_OK)
-        dfs_log(DFS_LOG_INFO, "audit", "removal of the control host %s requested", host->name);
-    return status;
-}
-
-static enum dfs_status on_remove(struct request *request)
-{
-    const char *name = control_text(request->body, "name");
-    const enum dfs_status status = request_refresh(request);
-    const int at = control_find_name(&request->hosts, name);
-
-    if (status != DFS_OK)
-        return status;
-    if (at < 0)
-        return request_cancel_token(request, name);
-    (void)json_object_set_new(request->reply, "witness",
-                              json_boolean(control_is(&request->hosts.at[at], DFS_HOST_WITNESS)));
-    return control_is(&request->hosts.at[at], CONTROL_HOST_LEAVING) ? DFS_OK : begin_removal(request, at);
-}
+static const struct handler {
+    const char *verb;
+    enum request_senders senders;
+    enum dfs_status (*handle)(struct request *request, json_t *body);
+} handlers[] = {
+#define RECORD(...)
+#define REQUEST(name, senders, ...) {#name, SENDERS_##senders, handle_##name},
+#include "apps/common/control/schema.def"
+    {}};
 
 enum dfs_status request_handle(struct request *request)
 {
-    static const struct {
-        const char *verb;
-        enum dfs_status (*handle)(struct request *request);
-        bool is_command; /* it requires this host's metadata key; other handlers check the sender themselves */
-    } handlers[] = {
-        {"token", request_token, true},        {"list", request_list, true},   {"removable", on_removable, true},
-        {"remove", on_remove, true},           {"join", request_join, false},  {"state", on_state, false},
-        {"member", on_member, false},          {"started", on_started, false}, {"renew", on_renew, false},
-        {"accounts", on_accounts, false},      {"secret", on_secret, false},   {"offer", request_offer, false},
-        {"admit", request_admit, false},       {"disk", request_disk, false},  {"gateway", request_gateway, false},
-        {"progress", request_progress, false},
-    };
-    const bool is_own = is_from_metadata(request) && dfs_id_equal(&request->peer->node, &request->local->node);
+    const struct dfs_text json = request->message->json;
+    CONTROL_SCOPED(envelope) envelope = control_read_envelope(json_loadb(json.at, json.count, 0, nullptr));
+    const struct handler *handler = handlers;
+    enum dfs_status status = DFS_PRECONDITION_FAILED;
 
-    for (size_t i = 0; i < sizeof handlers / sizeof handlers[0]; i++) {
-        enum dfs_status status = DFS_PRECONDITION_FAILED;
-
-        if (strcmp(handlers[i].verb, control_text(request->body, "verb")) != 0)
-            continue;
-        if (request->peer->kind == DFS_PEER_NONE || (handlers[i].is_command && !is_own))
-            return REQUEST_REFUSE(request, DFS_DENIED, "the certificate does not authorize this request");
-        for (int attempt = 0; attempt < ATTEMPTS && status == DFS_PRECONDITION_FAILED; attempt++) {
-            control_cached_hosts(request->local->directory, &request->hosts);
-            status = handlers[i].handle(request);
-        }
-        return status;
+    while (handler->verb != nullptr && strcmp(handler->verb, envelope.verb) != 0)
+        handler++;
+    if (handler->verb == nullptr)
+        return REQUEST_REFUSE(request, DFS_BAD_REQUEST, "unknown request; upgrade dfs on this control host");
+    for (int attempt = 0; attempt < ATTEMPTS && status == DFS_PRECONDITION_FAILED; attempt++) {
+        control_cached_hosts(request->local->directory, &request->hosts);
+        status = authorize(request, handler->senders, handler->verb);
+        if (status == DFS_OK)
+            status = handler->handle(request, envelope.source);
     }
-    return REQUEST_REFUSE(request, DFS_BAD_REQUEST, "unknown request; upgrade dfs on this control host");
+    control_close_token(&request->token);
+    return status;
 }

@@ -1,97 +1,103 @@
 /* dfs host list: one line for each host, with its roles. */
-#include "apps/cli/admin/servers.h"
 #include "apps/cli/host/inventory.h"
 #include "apps/cli/host/options.h"
+#include "core/base/minmax.h"
 
 #include <stdio.h>
-#include <string.h>
 
-struct tally {
-    unsigned up;
-    unsigned running; /* also those that do not work */
-    unsigned all;
+#define ROLES_MAX 3
+
+struct row {
+    const char *roles[ROLES_MAX + 1]; /* ends with nullptr */
+    size_t disks_up;
+    size_t disks_running; /* also those that do not work */
+    const char *state;
 };
 
-static struct tally count_disks(json_t *host)
+static const char *state_of(const struct host *host, const struct row *row)
 {
-    json_t *servers = json_object_get(host, "servers");
-    struct tally tally = {.all = (unsigned)json_array_size(servers)};
+    size_t up = row->disks_up + (host->control == HOST_UP);
+    const size_t all =
+        host->servers.count + host->gateways.count + (host->control == HOST_UP || host->control == HOST_DOWN);
 
-    for (size_t i = 0; i < tally.all; i++) {
-        json_t *server = json_array_get(servers, i);
-        const bool runs = !host_server_is_stopped(server) && strcmp(cli_text_of(server, "state"), "SUSPECT") != 0;
+    for (size_t i = 0; i < host->gateways.count; i++)
+        up += host->gateways.at[i]->report.state == DFS_SERVICE_OK;
+    if (host->control == HOST_LEAVING)
+        return "leaving";
+    if (host->control == HOST_NOT_STARTED)
+        return "not started";
+    if (all == 0)
+        return "joined";
+    if (up == all)
+        return "up";
+    if (up + row->disks_running == 0)
+        return "down";
+    return "degraded";
+}
 
-        tally.running += runs;
-        tally.up += runs && !json_is_true(json_object_get(server, "disk_failed"));
+static struct row row_of(const struct host *host)
+{
+    struct row row = {};
+    const char **role = row.roles;
+
+    for (size_t i = 0; i < host->servers.count; i++) {
+        const struct control_server *server = &host->servers.at[i];
+        const bool runs = !server->is_stopped && server->state != DFS_NODE_SUSPECT;
+
+        row.disks_running += runs;
+        row.disks_up += runs && !server->has_failed_disk;
     }
-    return tally;
+    if (host->is_witness)
+        *role++ = "witness";
+    else if (host->control != HOST_NOT_CONTROL)
+        *role++ = "control";
+    if (host->servers.count > 0)
+        *role++ = "data";
+    if (host->gateways.count > 0)
+        *role = "gateway";
+    row.state = state_of(host, &row);
+    return row;
 }
 
-static const char *state_of(json_t *host)
+static void print_json(const struct host_inventory *hosts)
 {
-    const char *control = cli_text_of(json_object_get(host, "control"), "state");
-    json_t *gateways = json_object_get(host, "gateways");
-    struct tally tally = count_disks(host);
+    json_t *rows = json_array();
 
-    if (strcmp(control, "leaving") == 0 || strcmp(control, "not started") == 0)
-        return control;
-    tally.up += strcmp(control, "up") == 0;
-    tally.all += strcmp(control, "up") == 0 || strcmp(control, "down") == 0;
-    for (size_t i = 0; i < json_array_size(gateways); i++) {
-        tally.up += strcmp(cli_text_of(json_array_get(gateways, i), "state"), "ok") == 0;
-        tally.all++;
+    for (size_t i = 0; i < hosts->count; i++) {
+        const struct host *host = &hosts->at[i];
+        const struct row row = row_of(host);
+
+        (void)json_array_append_new(rows, json_pack("{s:o, s:s, s:[s*, s*, s*], s:o, s:o, s:s}", "name",
+                                                    cli_json_name(host->name), "address", host->address, "roles",
+                                                    row.roles[0], row.roles[1], row.roles[2], "disks",
+                                                    cli_json_number(host->servers.count), "disks_up",
+                                                    cli_json_number(row.disks_up), "state", row.state));
     }
-    if (tally.all == 0)
-        return control;
-    return tally.up == tally.all ? "up" : tally.up + tally.running == 0 ? "down" : "degraded";
+    cli_print_json(rows);
 }
 
-static json_t *row_of(json_t *host)
-{
-    json_t *control = json_object_get(host, "control");
-    const struct tally disks = count_disks(host);
-    json_t *roles = json_array();
-
-    if (!json_is_null(control))
-        (void)json_array_append_new(
-            roles, json_string(json_is_true(json_object_get(control, "witness")) ? "witness" : "control"));
-    if (disks.all > 0)
-        (void)json_array_append_new(roles, json_string("data"));
-    if (json_array_size(json_object_get(host, "gateways")) > 0)
-        (void)json_array_append_new(roles, json_string("gateway"));
-    return json_pack("{s:s, s:s, s:o, s:i, s:i, s:s}", "name", cli_text_of(host, "name"), "address",
-                     cli_text_of(host, "address"), "roles", roles, "disks", disks.all, "disks_up", disks.up, "state",
-                     state_of(host));
-}
-
-static void print_rows(json_t *rows)
+static void print_table(const struct host_inventory *hosts)
 {
     static const char format[] = "%-*s  %-15s  %-20s  %-7s  %s\n";
     size_t width = strlen("NAME");
-    json_t *row;
-    size_t index;
 
-    json_array_foreach(rows, index, row)
-    {
-        if (strlen(cli_text_of(row, "name")) > width)
-            width = strlen(cli_text_of(row, "name"));
-    }
+    for (size_t i = 0; i < hosts->count; i++)
+        width = dfs_max(width, strlen(hosts->at[i].name));
     (void)printf(format, (int)width, "NAME", "ADDRESS", "ROLES", "DISKS", "STATE");
-    json_array_foreach(rows, index, row)
-    {
-        const char *address = cli_text_of(row, "address");
-        json_t *roles = json_object_get(row, "roles");
-        struct dfs_conf_text listed = {0};
+    for (size_t i = 0; i < hosts->count; i++) {
+        const struct host *host = &hosts->at[i];
+        const struct row row = row_of(host);
+        struct dfs_conf_text roles = {};
         char shown[CLI_SHOWN_BYTES];
-        char disks[32];
+        char disks[48] = "-";
 
-        for (size_t i = 0; i < json_array_size(roles); i++)
-            dfs_conf_text_add(&listed, "%s%s", i > 0 ? "," : "", json_string_value(json_array_get(roles, i)));
-        (void)snprintf(disks, sizeof disks, "%u/%u", (unsigned)cli_number_of(row, "disks_up"),
-                       (unsigned)cli_number_of(row, "disks"));
-        (void)printf(format, (int)width, cli_shown(cli_text_of(row, "name"), shown), address[0] != '\0' ? address : "-",
-                     listed.bytes, cli_number_of(row, "disks") > 0 ? disks : "-", cli_text_of(row, "state"));
-        dfs_conf_text_close(&listed);
+        for (const char *const *role = row.roles; *role != nullptr; role++)
+            dfs_conf_text_add(&roles, ",%s", *role);
+        if (host->servers.count > 0)
+            (void)snprintf(disks, sizeof disks, "%zu/%zu", row.disks_up, host->servers.count);
+        (void)printf(format, (int)width, cli_shown(host->name, shown), host->address[0] != '\0' ? host->address : "-",
+                     roles.bytes + 1, disks, row.state);
+        dfs_conf_text_close(&roles);
     }
 }
 
@@ -103,21 +109,16 @@ static const struct cli_option option_list[] = {HOST_CONFIG_DIR(given, config_di
 
 static enum dfs_status list_hosts(struct cli *cli, const struct given *given)
 {
-    json_auto_t *hosts = nullptr;
-    json_auto_t *rows = json_array();
-    enum dfs_status status = host_session_open(cli, given->config_dir, &cli->session);
+    CLI_SCOPED(host_inventory) hosts = {};
+    enum dfs_status status = host_connect(cli, given->config_dir);
 
     if (status == DFS_OK)
         status = host_inventory_read(&cli->session, given->config_dir, &hosts);
-    if (status != DFS_OK)
-        return status;
-    for (size_t i = 0; i < json_array_size(hosts); i++)
-        (void)json_array_append_new(rows, row_of(json_array_get(hosts, i)));
-    if (cli->json)
-        cli_print_json(json_incref(rows));
-    else
-        print_rows(rows);
-    return DFS_OK;
+    if (status == DFS_OK && cli->json)
+        print_json(&hosts);
+    else if (status == DFS_OK)
+        print_table(&hosts);
+    return status;
 }
 
 CLI_COMMAND_WITH(host_list, list_hosts, given, option_list);

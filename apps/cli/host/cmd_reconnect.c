@@ -10,7 +10,6 @@
 #include "apps/common/os/file.h"
 #include "apps/common/os/owner.h"
 #include "apps/common/own_address.h"
-#include "core/base/mem.h"
 #include "net_real/ca_fetch.h"
 
 #include <stdio.h>
@@ -30,8 +29,7 @@ struct reconnect {
     char auth[DFS_ADDRESS_LIST_BYTES];
     char metadata[DFS_ADDRESS_LIST_BYTES];
     struct dfs_addr peer;
-    json_t *servers;
-    json_t *profile; /* the path of the gateway's; NULL: there is none */
+    char *profile; /* the path of the gateway's; NULL: there is none */
     struct dfs_why why;
 };
 
@@ -45,8 +43,8 @@ static enum dfs_status find_fingerprint(struct reconnect *reconnect, uint8_t ret
         return DFS_OK;
     struct dfs_profile *profile = dfs_alloc_zero(sizeof *profile);
     struct dfs_conf_error error;
-    const bool has_profile = reconnect->profile != NULL &&
-                             dfs_profile_read(json_string_value(reconnect->profile), profile, &error) == DFS_OK;
+    const bool has_profile =
+        reconnect->profile != NULL && dfs_profile_read(reconnect->profile, profile, &error) == DFS_OK;
     const struct dfs_real_pem ca = dfs_profile_pem(profile->ca);
     const bool is_found = has_profile && (ca.path != NULL ? fingerprint_of_file(ca.path, text, NULL) == DFS_OK &&
                                                                 fingerprint_parse(text, ret_fingerprint)
@@ -83,9 +81,9 @@ static enum dfs_status check(struct reconnect *reconnect, const char *typed)
     return status;
 }
 
-static void update_advertise(const struct reconnect *reconnect, json_t *config)
+static void update_advertise(const struct reconnect *reconnect, const struct control_config *old, json_t *config)
 {
-    const unsigned advertised = neighbors_port_of(config, "advertise");
+    const unsigned advertised = neighbors_port_of(old->advertise);
     char text[DFS_ADDRESS_TEXT_BYTES];
     struct dfs_addr addr;
     struct dfs_why why;
@@ -94,33 +92,30 @@ static void update_advertise(const struct reconnect *reconnect, json_t *config)
         *strrchr(text, ':') = '\0';
         (void)json_object_set_new(
             config, "advertise",
-            json_sprintf("%s:%u", text, advertised != 0 ? advertised : neighbors_port_of(config, "listen")));
-    } else if (dfs_address_resolve(control_text(config, "advertise"), &addr, NULL) != DFS_OK ||
-               !dfs_address_is_own(&addr)) {
+            json_sprintf("%s:%u", text, advertised != 0 ? advertised : neighbors_port_of(old->listen)));
+    } else if (dfs_address_resolve(old->advertise, &addr, NULL) != DFS_OK || !dfs_address_is_own(&addr)) {
         (void)json_object_del(config, "advertise");
     }
 }
 
-static enum dfs_status update_server(struct reconnect *reconnect, const char *name, json_t *config)
+static enum dfs_status update_server(struct reconnect *reconnect, const char *name, const struct control_config *old)
 {
+    json_auto_t *config = json_copy(old->source);
     struct dfs_conf_text file = {0};
+    enum dfs_status status = DFS_OK;
 
     (void)json_object_update_new(config,
                                  json_pack("{s:s, s:s}", "auth", reconnect->auth, "metadata", reconnect->metadata));
-    update_advertise(reconnect, config);
+    update_advertise(reconnect, old, config);
+    if (json_equal(old->source, config))
+        return DFS_OK;
     dfs_conf_text_add(&file, "%s.json", name);
-    json_t *old = control_read_json(reconnect->directory, file.bytes);
-    const bool has_changed = !json_equal(old, config);
-    const char *data_dir = control_text(config, "data_dir");
-    enum dfs_status status = DFS_OK;
-
-    if (has_changed && !dfs_directory_is_locked(data_dir))
+    if (!dfs_directory_is_locked(old->data_dir))
         status = control_write_json(reconnect->directory, file.bytes, json_incref(config), &reconnect->why);
     /* A server may have started meanwhile. One that takes its lock later notices the new file by itself. */
     dfs_conf_text_add(&file, DFS_ORDER_NEXT);
-    if (has_changed && status == DFS_OK && dfs_directory_is_locked(data_dir))
+    if (status == DFS_OK && dfs_directory_is_locked(old->data_dir))
         status = control_write_json(reconnect->directory, file.bytes, json_incref(config), &reconnect->why);
-    json_decref(old);
     dfs_conf_text_close(&file);
     return status;
 }
@@ -129,45 +124,39 @@ static enum dfs_status update_servers(void *ctx)
 {
     struct reconnect *reconnect = ctx;
     const struct control_path ca = control_path(reconnect->directory, "ca.pem");
+    CONTROL_SCOPED(configs) servers = neighbors_data_servers(reconnect->directory);
     enum dfs_status status = dfs_become_owner(ca.text, ca.text, &reconnect->why);
-    char text[DFS_ADDRESS_TEXT_BYTES];
-    const char *name;
-    json_t *config;
 
-    dfs_address_print(&reconnect->peer, text);
     if (status == DFS_OK && control_has(reconnect->directory, CONTROL_HOST_FILE))
-        status = control_write_text(reconnect->directory, CONTROL_HINT_FILE, text, &reconnect->why);
-    json_object_foreach(reconnect->servers, name, config)
-    {
-        if (status == DFS_OK)
-            status = update_server(reconnect, name, config);
-    }
-    return status == DFS_OK ? DFS_OK : cli_fail(WHAT, status, reconnect->why.text);
+        status = control_write_text(reconnect->directory, CONTROL_HINT_FILE, control_address_text(reconnect->peer).text,
+                                    &reconnect->why);
+    for (size_t i = 0; i < servers.by_name.count && status == DFS_OK; i++)
+        status = update_server(reconnect, servers.by_name.at[i].key, &servers.by_name.at[i].value);
+    return cli_report(WHAT, status, &reconnect->why);
 }
 
 static enum dfs_status update_gateway(void *ctx)
 {
     struct reconnect *reconnect = ctx;
-    const char *profile = json_string_value(reconnect->profile);
+    const char *profile = reconnect->profile;
     enum dfs_status status = dfs_become_owner(profile, profile, &reconnect->why);
 
     if (status == DFS_OK)
         status = dfs_profile_change(profile,
                                     json_pack("{s:s, s:s}", "auth", reconnect->auth, "metadata", reconnect->metadata),
                                     &reconnect->why);
-    return status == DFS_OK ? DFS_OK : cli_fail(WHAT, status, reconnect->why.text);
+    return cli_report(WHAT, status, &reconnect->why);
 }
 
 static enum dfs_status run(struct reconnect *reconnect, const struct cli *cli)
 {
     const bool has_systemd = host_units_apply(reconnect->directory);
-    const enum dfs_status status = check(reconnect, cli->operands[0]);
-    enum dfs_status rc = status == DFS_OK ? DFS_OK : cli_fail(WHAT, status, reconnect->why.text);
+    enum dfs_status rc = cli_report(WHAT, check(reconnect, cli->operands[0]), &reconnect->why);
 
     if (rc == DFS_OK && control_has(reconnect->directory, "ca.pem"))
-        rc = host_step(update_servers, reconnect, NULL);
+        rc = host_step(update_servers, reconnect);
     if (rc == DFS_OK && reconnect->profile != NULL)
-        rc = host_step(update_gateway, reconnect, NULL);
+        rc = host_step(update_gateway, reconnect);
     if (rc == DFS_OK && reconnect->profile != NULL && has_systemd)
         rc = host_systemctl((const char *const[]){"try-restart", "dfs-s3", NULL});
     if (rc == DFS_OK && cli->json)
@@ -189,13 +178,11 @@ static enum dfs_status run_reconnect(struct cli *cli, struct reconnect *reconnec
 {
     (void)signal(SIGPIPE, SIG_IGN);
     reconnect->directory = cli_given_or(reconnect->given.config_dir, SERVICE_CONFIG_DIR);
-    reconnect->servers = neighbors_data_servers(reconnect->directory);
     if (host_gateway_is_configured(reconnect->directory))
         reconnect->profile = host_gateway_profile(reconnect->directory);
     const enum dfs_status status = run(reconnect, cli);
 
-    json_decref(reconnect->servers);
-    json_decref(reconnect->profile);
+    dfs_free(reconnect->profile);
     return status;
 }
 

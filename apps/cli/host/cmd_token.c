@@ -1,19 +1,16 @@
 /* dfs host token: prints the line with which another host joins. */
 #include "apps/cli/admin/host_session.h"
-#include "apps/cli/admin/servers.h"
 #include "apps/cli/host/inventory.h"
 #include "apps/cli/host/invite.h"
 #include "apps/cli/host/options.h"
 #include "apps/common/auth/stored_rank.h"
 #include "apps/common/control/etcd_program.h"
-#include "apps/common/control/host_token.h"
 #include "apps/common/control/moves.h"
 #include "apps/common/control/primary.h"
 #include "apps/common/os/file.h"
 #include "apps/common/os/owner.h"
 #include "apps/common/os/waiting.h"
 #include "apps/common/own_address.h"
-#include "core/base/mem.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -48,7 +45,6 @@ struct command {
     uint64_t life_s;
     struct control_local local;
     struct control_hosts hosts;
-    json_t *record;
     struct dfs_why why;
 };
 
@@ -88,7 +84,7 @@ static enum dfs_status open_local(struct command *command)
     if (status == DFS_OK)
         status = dfs_become_owner(command->local.key.text, command->local.key.text, &command->why);
     control_cached_hosts(command->directory, &command->hosts);
-    return status == DFS_OK ? DFS_OK : refuse(status, command->why.text);
+    return cli_report("TOKEN", status, &command->why);
 }
 
 static enum dfs_status check_host(struct command *command)
@@ -107,47 +103,38 @@ static enum dfs_status check_host(struct command *command)
     return DFS_OK;
 }
 
-static enum dfs_status admit_control(struct command *command)
+static uint64_t control_hosts_wanted(const struct control_hosts *hosts)
 {
-    int staying = command->hosts.count == 0;
+    uint64_t staying = hosts->count == 0;
 
-    for (int i = 0; i < command->hosts.count; i++)
-        staying += !control_is(&command->hosts.at[i], DFS_HOST_JOINING | CONTROL_HOST_LEAVING);
-    (void)json_object_set_new(command->record, "control",
-                              json_integer(staying < CONTROL_HOSTS_MIN ? CONTROL_HOSTS_MIN - staying : 1));
-    return DFS_OK;
+    for (int i = 0; i < hosts->count; i++)
+        staying += !control_is(&hosts->at[i], DFS_HOST_JOINING | CONTROL_HOST_LEAVING);
+    if (staying < CONTROL_HOSTS_MIN)
+        return CONTROL_HOSTS_MIN - staying;
+    return 1;
 }
 
 /* A host's name stands for all its data servers, although the first of them has that name too. */
-static enum dfs_status admit_replacement(struct command *command, struct cli_session *session)
+static enum dfs_status admit_replacement(const struct command *command, struct cli_session *session,
+                                         struct control_token *record)
 {
     const char *typed = command->given.replace;
-    json_t *hosts = NULL;
-    json_t *ids = json_array();
-    json_t *host;
-    size_t index;
-    const enum dfs_status rc = host_inventory_read(session, command->directory, &hosts);
+    CLI_SCOPED(host_inventory) hosts = {};
+    const enum dfs_status status = host_inventory_read(session, command->directory, &hosts);
 
-    json_array_foreach(hosts, index, host)
-    {
-        const bool is_named =
-            strcmp(cli_text_of(host, "name"), typed) == 0 || strcmp(cli_text_of(host, "address"), typed) == 0;
-        json_t *servers = json_object_get(host, "servers");
+    for (size_t at = 0; at < hosts.count; at++) {
+        for (size_t i = 0; i < hosts.at[at].servers.count; i++) {
+            const struct control_server *server = &hosts.at[at].servers.at[i];
 
-        for (size_t i = 0; i < json_array_size(servers); i++) {
-            json_t *server = json_array_get(servers, i);
-
-            if (is_named || strcmp(cli_text_of(server, "name"), typed) == 0 ||
-                strcmp(cli_text_of(server, "node"), typed) == 0)
-                (void)json_array_append(ids, json_object_get(server, "node"));
+            if (host_is_called(&hosts.at[at], typed) || strcmp(server->name, typed) == 0 ||
+                strcmp(server->id, typed) == 0)
+                CONTROL_ADD(record->replaces, server->node);
         }
     }
-    json_decref(hosts);
-    (void)json_object_set_new(command->record, "replaces", ids);
-    if (rc == DFS_OK && json_array_size(ids) == 0)
+    if (status == DFS_OK && record->replaces.count == 0)
         return refuse(DFS_NOT_FOUND,
                       "--replace: no host or data server has this name; see dfs host list and dfs node list");
-    return rc;
+    return status;
 }
 
 /* An existing account is kept, because other gateways may be using it. */
@@ -170,39 +157,36 @@ static enum dfs_status create_account(struct command *command, const char *accou
     status = control_change_accounts(command->directory, line, &answer, &command->why);
     dfs_wipe(line, strlen(line));
     free(line);
-    json_t *reply = status == DFS_OK ? json_loadb(answer.bytes, answer.count, 0, NULL) : NULL;
+    CONTROL_SCOPED(auth_answer) reply = control_read_auth_answer(json_loadb(answer.bytes, answer.count, 0, NULL));
 
-    if (status == DFS_OK && !json_is_true(json_object_get(reply, "ok"))) {
-        if (!dfs_status_find(control_text(reply, "status"), &status))
-            status = DFS_IO;
-        dfs_why_set(&command->why, "cannot create the gateways' account: %s", control_text(reply, "error"));
-    }
-    json_decref(reply);
     dfs_conf_text_close(&answer);
-    if (status == DFS_EXISTS && command->given.root != NULL)
+    if (status == DFS_OK && !reply.ok) {
+        if (!dfs_status_find(reply.status, &status))
+            status = DFS_IO;
+        dfs_why_set(&command->why, "cannot create the gateways' account: %s", reply.error);
+    }
+    if (status != DFS_EXISTS)
+        return cli_report("TOKEN", status, &command->why);
+    if (command->given.root != NULL)
         (void)fprintf(stderr,
                       "dfs: warning: the account %s exists, and keeps its root; for another one, add --account NAME\n",
                       dfs_quote_text(account).text);
-    return status == DFS_OK || status == DFS_EXISTS ? DFS_OK : refuse(status, command->why.text);
+    return DFS_OK;
 }
 
-static enum dfs_status admit_gateway(struct command *command, struct cli_session *session)
+static enum dfs_status admit_gateway(struct command *command, struct cli_session *session, const char *account)
 {
-    const char *account = cli_given_or(command->given.account, ACCOUNT_DEFAULT);
     char root[DFS_PATH_BYTES_MAX + 1];
     struct cli_job job = {.is_done = false};
     enum dfs_status rc = cli_take_folder(command->cli, cli_given_or(command->given.root, ROOT_DEFAULT), root);
 
-    if (rc != DFS_OK || (rc = create_account(command, account, root)) != DFS_OK)
+    if (rc != DFS_OK || (rc = create_account(command, account, root)) != DFS_OK || root[0] == '\0')
         return rc;
-    (void)json_object_set_new(command->record, "gateway", json_string(account));
-    if (root[0] == '\0')
-        return DFS_OK;
     job.id = dfs_start_make_folder(session->dfs, root, true, NULL, cli_job_done, &job);
     return cli_session_end(session, &job, "TOKEN");
 }
 
-static enum dfs_status ask_cluster(struct command *command)
+static enum dfs_status ask_cluster(struct command *command, struct control_token *record)
 {
     struct cli_session session;
 
@@ -211,9 +195,9 @@ static enum dfs_status ask_cluster(struct command *command)
     enum dfs_status rc = cli_host_session_administer(command->directory, 0, "TOKEN", &session);
 
     if (rc == DFS_OK && command->given.replace != NULL)
-        rc = admit_replacement(command, &session);
+        rc = admit_replacement(command, &session, record);
     if (rc == DFS_OK && command->given.gateway)
-        rc = admit_gateway(command, &session);
+        rc = admit_gateway(command, &session, record->gateway);
     cli_session_close(&session);
     return rc;
 }
@@ -235,30 +219,29 @@ static void find_address(const struct command *command, char ret_text[DFS_ADDRES
 
 static enum dfs_status create(struct command *command)
 {
-    const bool is_only_gateway = command->given.gateway && !command->given.control && command->given.replace == NULL;
+    const struct given *given = &command->given;
+    CONTROL_SCOPED(token) record = {.disks = !given->gateway || given->control || given->replace != nullptr};
     char address[DFS_ADDRESS_TEXT_BYTES];
-    json_t *invitation = NULL;
-    enum dfs_status rc = check_host(command);
+    CLI_SCOPED(host_invitation) invitation = {.address = address};
+    enum dfs_status status = check_host(command);
 
-    (void)json_object_set_new(command->record, "disks", json_boolean(!is_only_gateway));
-    if (rc == DFS_OK && command->given.control)
-        rc = admit_control(command);
-    if (rc != DFS_OK || (rc = ask_cluster(command)) != DFS_OK)
-        return rc;
+    if (given->control)
+        record.control = control_hosts_wanted(&command->hosts);
+    if (given->gateway)
+        record.gateway = cli_given_or(given->account, ACCOUNT_DEFAULT);
+    if (status != DFS_OK || (status = ask_cluster(command, &record)) != DFS_OK)
+        return status;
     find_address(command, address);
-    const enum dfs_status status = host_invite(&command->local, address, json_incref(command->record), command->life_s,
-                                               &invitation, &command->why);
-
+    status = host_invite(&command->local, record, command->life_s, &invitation);
     if (status != DFS_OK)
-        return refuse(status, command->why.text);
+        return status;
     if (command->cli->json)
-        cli_print_json(json_incref(invitation));
+        cli_print_json(host_invitation_json(&invitation));
     else if (isatty(STDOUT_FILENO))
         (void)printf("On the host that joins, run this line within %s, with that host's %s. Keep it secret.\n\n  %s\n",
-                     command->life, is_only_gateway ? "certificate" : "disks", control_text(invitation, "join"));
+                     command->life, record.disks ? "disks" : "certificate", invitation.line.bytes);
     else
-        (void)printf("%s\n", control_text(invitation, "join"));
-    json_decref(invitation);
+        (void)printf("%s\n", invitation.line.bytes);
     return DFS_OK;
 }
 
@@ -295,7 +278,6 @@ static enum dfs_status run(struct cli *cli, struct command *command)
     const struct given *given = &command->given;
     const bool shapes_token =
         given->control || given->gateway || given->replace != nullptr || given->expires != nullptr;
-    json_auto_t *record = json_object();
 
     if (!given->gateway && (given->root != nullptr || given->account != nullptr))
         return cli_bad_usage(cli, "--root and --account require --gateway");
@@ -303,7 +285,6 @@ static enum dfs_status run(struct cli *cli, struct command *command)
         return cli_bad_usage(cli, "--revoke creates no token, and accepts only --config-dir");
     (void)signal(SIGPIPE, SIG_IGN);
     command->cli = cli;
-    command->record = record;
     command->directory = cli_given_or(given->config_dir, SERVICE_CONFIG_DIR);
     command->life = cli_given_or(given->expires, given->control ? HOST_INVITE_CONTROL_LIFE : HOST_INVITE_LIFE);
     enum dfs_status status = host_invite_read_life(cli, command->life, &command->life_s);

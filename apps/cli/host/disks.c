@@ -3,11 +3,9 @@
 #include "apps/cli/fstab.h"
 #include "apps/cli/host/step.h"
 #include "apps/cli/setup/neighbors.h"
-#include "apps/common/control/local.h"
 #include "apps/common/daemon/data_dir.h"
 #include "apps/common/daemon/orders.h"
 #include "apps/common/os/file.h"
-#include "core/base/mem.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -77,11 +75,9 @@ static bool configures(const char *config_dir, const char *name, const char *suf
     char file[HOST_DISK_NAME_BYTES + sizeof NODE_JOIN_UNFINISHED];
 
     (void)snprintf(file, sizeof file, "%s%s", name, suffix);
-    json_t *config = control_read_json(config_dir, file);
-    const bool does = config != NULL && is_same(control_text(config, "data_dir"), path);
+    CONTROL_SCOPED(config) config = control_load_config(config_dir, file);
 
-    json_decref(config);
-    return does;
+    return is_same(config.data_dir, path);
 }
 
 static bool is_name_taken(const struct host_disks *disks, const char *config_dir, const struct host_disk *disk)
@@ -171,12 +167,15 @@ static enum dfs_status examine_configured(const struct host_disks *disks, const 
                     disk->path, path.text);
         status = DFS_REFUSED;
     }
-    const bool was_removed = dfs_order_exists(path.text, DFS_ORDER_REJOIN);
+    const char *key = differing_key(disks, disk, config);
 
-    disk->kind = !has_store ? HOST_DISK_EMPTY : was_removed ? HOST_DISK_ADOPTED : HOST_DISK_CONFIGURED;
-    const char *key = disk->kind == HOST_DISK_CONFIGURED ? differing_key(disks, disk, config) : NULL;
-
-    if (status == DFS_OK && key != NULL) {
+    if (!has_store)
+        disk->kind = HOST_DISK_EMPTY;
+    else if (dfs_order_exists(path.text, DFS_ORDER_REJOIN)) /* its server was removed */
+        disk->kind = HOST_DISK_ADOPTED;
+    else
+        disk->kind = HOST_DISK_CONFIGURED;
+    if (status == DFS_OK && disk->kind == HOST_DISK_CONFIGURED && key != NULL) {
         dfs_why_set(ret_why,
                     "%.150s is already set up with other options; to change it, set \"%s\" in %.150s, and restart its "
                     "data server",
@@ -188,19 +187,18 @@ static enum dfs_status examine_configured(const struct host_disks *disks, const 
     return status;
 }
 
-static enum dfs_status examine(const struct host_disks *disks, const char *config_dir, json_t *configs,
-                               struct host_disk *disk, struct dfs_why *ret_why)
+static enum dfs_status examine(const struct host_disks *disks, const char *config_dir,
+                               const struct control_config_map *configs, struct host_disk *disk,
+                               struct dfs_why *ret_why)
 {
     const enum dfs_status status = check_directory(disks, disk, ret_why);
     const bool has_store = dfs_data_dir_marker(disk->path, &disk->cluster, &disk->node);
-    const char *name;
-    json_t *config;
 
     if (status != DFS_OK)
         return status;
-    json_object_foreach(configs, name, config)
-    {
-        const char *directory = control_text(config, "data_dir");
+    for (size_t i = 0; i < configs->count; i++) {
+        const char *name = configs->at[i].key;
+        const char *directory = configs->at[i].value.data_dir;
 
         if (is_same(directory, disk->path) && strlen(name) < sizeof disk->name) {
             (void)snprintf(disk->name, sizeof disk->name, "%s", name);
@@ -224,29 +222,13 @@ static enum dfs_status examine(const struct host_disks *disks, const char *confi
 
 enum dfs_status host_disks_examine(struct host_disks *disks, const char *config_dir, struct dfs_why *ret_why)
 {
-    json_t *configs = neighbors_data_servers(config_dir);
+    CONTROL_SCOPED(configs) configs = neighbors_data_servers(config_dir);
     enum dfs_status status = DFS_OK;
 
-    disks->is_fresh = json_object_size(configs) == 0;
+    disks->is_fresh = configs.by_name.count == 0;
     for (int i = 0; i < disks->count && status == DFS_OK; i++)
-        status = examine(disks, config_dir, configs, &disks->at[i], ret_why);
-    json_decref(configs);
+        status = examine(disks, config_dir, &configs.by_name, &disks->at[i], ret_why);
     return status;
-}
-
-enum dfs_status host_disks_check_cluster(const struct host_disks *disks, const struct dfs_id *cluster,
-                                         struct dfs_why *ret_why)
-{
-    for (int i = 0; i < disks->count; i++) {
-        const struct host_disk *disk = &disks->at[i];
-
-        if (!dfs_id_is_zero(&disk->cluster) && !dfs_id_equal(&disk->cluster, cluster)) {
-            dfs_why_set(ret_why, "%.200s holds the blocks of another cluster; use another disk, or erase it",
-                        disk->path);
-            return DFS_WRONG_CLUSTER;
-        }
-    }
-    return DFS_OK;
 }
 
 /* Configuring ------------------------------------------------------------------------------------------------------ */
@@ -263,46 +245,39 @@ static enum dfs_status configure(void *ctx)
     return node_join(configuring->cli, &configuring->options);
 }
 
-/* A host's first data server has the host's name. */
-static json_t *new_server_name(const struct host_disk *disk, const char *host_name, bool is_first)
+struct host_server_name host_disk_server_name(const struct host_disk *disk, const char *host_name, bool is_first)
 {
+    struct host_server_name name;
+
     if (is_first)
-        return json_string(host_name);
-    return json_sprintf("%.*s-%s", DFS_SERVER_NAME_BYTES_MAX - (int)strlen(disk->name) - 1, host_name, disk->name);
-}
-
-json_t *host_disk_server_name(const struct host_disks *disks, const struct host_disk *disk, const char *host_name)
-{
-    return new_server_name(disk, host_name, disks->is_fresh && disk == disks->at);
-}
-
-static json_t *server_name_of(const char *config_dir, const struct host_disk *disk, const char *host_name)
-{
-    json_t *configs = neighbors_data_servers(config_dir);
-    json_t *own = json_object_get(configs, disk->name);
-    json_t *name = own != NULL ? json_incref(json_object_get(own, "name"))
-                               : new_server_name(disk, host_name, json_object_size(configs) == 0);
-
-    json_decref(configs);
+        (void)snprintf(name.text, sizeof name.text, "%s", host_name);
+    else
+        (void)snprintf(name.text, sizeof name.text, "%.*s-%s", DFS_SERVER_NAME_BYTES_MAX - (int)strlen(disk->name) - 1,
+                       host_name, disk->name);
     return name;
 }
 
-enum dfs_status host_disk_configure(const struct cli *cli, const struct host_disk *disk, const char *host_name,
-                                    struct node_join_options options)
+enum dfs_status host_disk_configure(const struct cli *cli, const struct host_disks *disks, int index,
+                                    const char *host_name, struct node_join_options options)
 {
-    if (disk->kind == HOST_DISK_CONFIGURED)
-        return DFS_OK;
-    json_t *name = server_name_of(options.config_dir, disk, host_name);
+    const struct host_disk *disk = &disks->at[index];
+    CONTROL_SCOPED(configs) configs = neighbors_data_servers(options.config_dir);
+    const struct control_config *own = control_config_at(&configs.by_name, disk->name);
+    const struct host_server_name name = host_disk_server_name(disk, host_name, configs.by_name.count == 0);
 
+    DFS_ASSERT(disk->kind != HOST_DISK_CONFIGURED);
     options.disk = disk->path;
     options.is_fast = disk->is_fast;
+    options.zone = disks->zone;
+    options.host = disks->machine;
     options.file_name = disk->name;
-    options.server_name = json_string_value(name);
-    options.replaced = disk->kind == HOST_DISK_ADOPTED || disk->kind == HOST_DISK_EMPTY ? &disk->node : NULL;
-    const enum dfs_status rc = host_step(configure, &(struct configuring){cli, options}, NULL);
-
-    json_decref(name);
-    return rc;
+    if (own == nullptr)
+        options.server_name = name.text;
+    else if (own->name[0] != '\0')
+        options.server_name = own->name;
+    options.replaces = disk->kind == HOST_DISK_ADOPTED || disk->kind == HOST_DISK_EMPTY;
+    options.replaced = disk->node;
+    return host_step(configure, &(struct configuring){cli, options});
 }
 
 /* The result ------------------------------------------------------------------------------------------------------- */

@@ -34,15 +34,19 @@ struct host_disks {
     const char *machine;
 };
 
-/* The readers of --disk and --fast-disk, whose field is a struct host_disks. */
+/* The options of a command whose struct has `disks`. `help` is that of --disk. */
+#define HOST_DISK_OPTIONS(owner, help) \
+    CLI_READ(owner, disks, struct host_disks, host_option_disk, "disk", 0, "DIR", help), \
+        CLI_READ(owner, disks, struct host_disks, host_option_fast_disk, "fast-disk", 0, "DIR", \
+                 "the same for a disk, usually an SSD, that is kept for the storage label fast")
+#define HOST_START_OPTION(owner, field) \
+    CLI_FLAG(owner, field, "start", 0, "enable and start the servers with systemd, and wait until they work")
 cli_reader host_option_disk, host_option_fast_disk;
+
 void host_disks_close(struct host_disks *disks);
 
 /* Finds out what each disk holds, and names it. It changes nothing. */
 enum dfs_status host_disks_examine(struct host_disks *disks, const char *config_dir, struct dfs_why *ret_why);
-/* WRONG_CLUSTER: a disk has the store of another cluster. A zero ID stands for a cluster that does not exist yet. */
-enum dfs_status host_disks_check_cluster(const struct host_disks *disks, const struct dfs_id *cluster,
-                                         struct dfs_why *ret_why);
 
 static inline bool host_disk_needs_certificate(const struct host_disk *disk)
 {
@@ -55,12 +59,16 @@ static inline bool host_disk_has_lost_store(const struct host_disk *disk)
     return disk->kind == HOST_DISK_EMPTY && !disk->is_successor;
 }
 
-/* The name that the data server of a NEW disk will get. A new reference. */
-json_t *host_disk_server_name(const struct host_disks *disks, const struct host_disk *disk, const char *host_name);
+struct host_server_name {
+    char text[DFS_SERVER_NAME_BYTES_MAX + 1];
+};
 
-/* Configures the disk's data server in a child process. `options` lacks what `disk` has. */
-enum dfs_status host_disk_configure(const struct cli *cli, const struct host_disk *disk, const char *host_name,
-                                    struct node_join_options options);
+/* The name that the data server of a NEW disk will get. A host's first one has the host's name. */
+struct host_server_name host_disk_server_name(const struct host_disk *disk, const char *host_name, bool is_first);
+
+/* Configures the disk's data server in a child process. `options` lacks what `disks` has. */
+enum dfs_status host_disk_configure(const struct cli *cli, const struct host_disks *disks, int index,
+                                    const char *host_name, struct node_join_options options);
 
 /* For the command's result. A new reference. */
 json_t *host_disks_json(const struct host_disks *disks);

@@ -1,6 +1,7 @@
 #include "apps/cli/host/gateway.h"
 
 #include "apps/cli/host/step.h"
+#include "apps/cli/login.h"
 #include "apps/cli/setup/neighbors.h"
 #include "apps/common/control/call.h"
 #include "apps/common/daemon/probe.h"
@@ -8,7 +9,6 @@
 #include "apps/common/os/program.h"
 #include "apps/common/setup/making.h"
 #include "apps/common/setup/service.h"
-#include "core/base/mem.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -42,8 +42,9 @@ static enum dfs_status read_tls(const struct host_gateway *gateway, struct dfs_c
     const enum dfs_status status =
         dfs_file_read(gateway->tls_certificate, DFS_TLS_FILE_BYTES_MAX, &ret_tls->certificate, NULL, ret_why);
 
-    return status == DFS_OK ? dfs_file_read(gateway->tls_key, DFS_TLS_FILE_BYTES_MAX, &ret_tls->key, NULL, ret_why)
-                            : status;
+    if (status != DFS_OK)
+        return status;
+    return dfs_file_read(gateway->tls_key, DFS_TLS_FILE_BYTES_MAX, &ret_tls->key, NULL, ret_why);
 }
 
 static enum dfs_status check_tls(const struct host_gateway *gateway, struct dfs_why *ret_why)
@@ -65,7 +66,7 @@ enum dfs_status host_gateway_check(const struct host_gateway *gateway, struct df
 {
     char *program = dfs_program_path("dfs-s3");
     const bool is_installed = access(program, X_OK) == 0;
-    const char *domain = gateway->domain != NULL ? gateway->domain : "";
+    const char *domain = cli_given_or(gateway->domain, "");
     struct dfs_addr addr;
 
     dfs_free(program);
@@ -89,17 +90,8 @@ static enum dfs_status write_state(void *ctx)
     const char *const directories[] = {setup->state.text, NULL};
     const struct control_path profile = control_path(setup->state.text, "profile.json");
     const struct control_path password = control_path(setup->state.text, "password");
-    const char *const login[] = {"login",
-                                 setup->account,
-                                 "--cluster",
-                                 setup->gateway->cluster,
-                                 "--fingerprint",
-                                 setup->gateway->fingerprint,
-                                 "--profile",
-                                 profile.text,
-                                 "--password-file",
-                                 password.text,
-                                 NULL};
+    struct cli_login login = {profile.text, setup->account, password.text, setup->gateway->cluster,
+                              setup->gateway->fingerprint};
     struct dfs_cert tls = {0};
     struct dfs_why why;
     enum dfs_status status = read_tls(setup->gateway, &tls, &why);
@@ -114,7 +106,7 @@ static enum dfs_status write_state(void *ctx)
         status = making_text(setup->state.text, "password", "", setup->password, &why);
     if (status != DFS_OK)
         return cli_fail("JOIN", status, why.text);
-    const enum dfs_status rc = host_step_command(login, NULL);
+    const enum dfs_status rc = host_step(cli_login_step, &login);
 
     if (rc != DFS_OK) {
         (void)fprintf(stderr,
@@ -127,16 +119,16 @@ static enum dfs_status write_state(void *ctx)
     status = dfs_profile_change(
         profile.text,
         json_pack("{s:s, s:n, s:n, s:n}", "password_file", "password", "login", "token", "token_expires_s"), &why);
-    return status == DFS_OK ? DFS_OK : cli_fail("JOIN", status, why.text);
+    return cli_report("JOIN", status, &why);
 }
 
 static json_t *config_of(const struct setup *setup)
 {
     const struct host_gateway *gateway = setup->gateway;
-    json_t *config = json_pack("{s:s, s:s}", "listen", gateway->listen != NULL ? gateway->listen : LISTEN_DEFAULT,
-                               "profile", control_path(setup->state.text, "profile.json").text);
-    const unsigned http =
-        neighbors_http_port(gateway->config_dir, neighbors_port_of(config, "listen") + NEIGHBORS_HTTP_STEP);
+    const char *listen = cli_given_or(gateway->listen, LISTEN_DEFAULT);
+    json_t *config =
+        json_pack("{s:s, s:s}", "listen", listen, "profile", control_path(setup->state.text, "profile.json").text);
+    const unsigned http = neighbors_http_port(gateway->config_dir, neighbors_port_of(listen) + NEIGHBORS_HTTP_STEP);
 
     (void)json_object_set_new(config, "http", json_sprintf("127.0.0.1:%u", http));
     if (gateway->tls_certificate != NULL)
@@ -180,7 +172,7 @@ enum dfs_status host_gateway_configure(const struct host_gateway *gateway, const
     /* The package creates that directory. */
     if (strcmp(gateway->config_dir, SERVICE_CONFIG_DIR) == 0 && dfs_directory_exists(STATE_DIR))
         (void)snprintf(setup.state.text, sizeof setup.state.text, STATE_DIR);
-    const enum dfs_status rc = host_step(write_state, &setup, NULL);
+    const enum dfs_status rc = host_step(write_state, &setup);
 
     if (rc != DFS_OK)
         return rc;
@@ -188,29 +180,22 @@ enum dfs_status host_gateway_configure(const struct host_gateway *gateway, const
 
     if (status == DFS_OK)
         status = write_config(&setup, &why);
-    return status == DFS_OK ? DFS_OK : cli_fail("JOIN", status, why.text);
+    return cli_report("JOIN", status, &why);
 }
 
-json_t *host_gateway_profile(const char *config_dir)
+char *host_gateway_profile(const char *config_dir)
 {
-    json_t *config = control_read_json(config_dir, CONFIG_FILE);
-    const char *given = control_text(config, "profile");
-    char *path = dfs_path_beside(control_path(config_dir, CONFIG_FILE).text,
-                                 given[0] != '\0' ? given : STATE_DIR "/profile.json");
-    json_t *text = json_string(path);
+    CONTROL_SCOPED(config) config = control_load_config(config_dir, CONFIG_FILE);
 
-    dfs_free(path);
-    json_decref(config);
-    return text;
+    return dfs_path_beside(control_path(config_dir, CONFIG_FILE).text,
+                           config.profile[0] != '\0' ? config.profile : STATE_DIR "/profile.json");
 }
 
 bool host_gateway_answers(const char *config_dir, const char *path)
 {
-    json_t *config = control_read_json(config_dir, CONFIG_FILE);
-    const char *http = json_object_get(config, "http") != NULL ? control_text(config, "http") : HTTP_DEFAULT;
+    CONTROL_SCOPED(config) config = control_load_config(config_dir, CONFIG_FILE);
     struct dfs_addr addr;
-    const bool has_checks = dfs_address_resolve(http, &addr, NULL) == DFS_OK;
+    const bool has_checks = dfs_address_resolve(cli_given_or(config.http, HTTP_DEFAULT), &addr, NULL) == DFS_OK;
 
-    json_decref(config);
     return !has_checks || dfs_probe_http(control_own_address(addr), path);
 }

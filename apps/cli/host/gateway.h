@@ -24,8 +24,8 @@ enum dfs_status host_gateway_check(const struct host_gateway *gateway, struct df
 /* Logs in with the account, and writes the profile and s3.json. */
 enum dfs_status host_gateway_configure(const struct host_gateway *gateway, const char *account, const char *password);
 
-/* The path of the configured gateway's profile. */
-json_t *host_gateway_profile(const char *config_dir);
+/* The path of the configured gateway's profile, for dfs_free. */
+char *host_gateway_profile(const char *config_dir);
 
 /* Whether the configured gateway answers this health check, such as "/readyz", with success. */
 bool host_gateway_answers(const char *config_dir, const char *path);

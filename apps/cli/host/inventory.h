@@ -7,25 +7,39 @@
 #ifndef DFS_APPS_CLI_HOST_INVENTORY_H
 #define DFS_APPS_CLI_HOST_INVENTORY_H
 
-#include "apps/cli/cli.h"
+#include "apps/cli/admin/services.h"
+#include "apps/common/control/servers.h"
 
-/* Root on a control host needs no login, also in another directory than the default. `config_dir` may be NULL. */
-enum dfs_status host_session_open(const struct cli *cli, const char *config_dir, struct cli_session *session);
+/* JOINED: the leader cannot tell whether it runs. */
+enum host_control : uint8_t { HOST_NOT_CONTROL, HOST_NOT_STARTED, HOST_JOINED, HOST_UP, HOST_DOWN, HOST_LEAVING };
 
-/*
- * *ret_hosts gets an array of objects, in the order of their names.
- *
- *     name, address   the address is "" for a host that has only gateways
- *     control         null, or {"name", "witness", "state"}
- *     servers         as dfs node list --json prints them, the longest name first
- *     gateways        as dfs status --json prints them
- */
-enum dfs_status host_inventory_read(struct cli_session *session, const char *config_dir, json_t **ret_hosts);
+struct host {
+    char name[DFS_SERVICE_NAME_BYTES_MAX + 1];
+    char address[DFS_ADDRESS_TEXT_BYTES]; /* without a port; "": not known */
+    enum host_control control;
+    bool is_witness;
+    struct control_servers servers; /* the longest name first */
+    struct cli_services gateways;
+};
 
-/* Finds a host by its name or IP address. Reports that there is none, or several. */
-enum dfs_status host_inventory_find(json_t *hosts, const char *typed, json_t **ret_host);
+/* In the order of their names. It starts zeroed. */
+struct host_inventory {
+    struct host *at;
+    size_t count;
+};
 
-/* Whether a data server of `servers` is stopped or dead. */
-bool host_server_is_stopped(json_t *server);
+/* Opens cli->session. Root on a control host needs no login, also in another directory than the default.
+ * `config_dir` may be nullptr. */
+enum dfs_status host_connect(struct cli *cli, const char *config_dir);
+
+enum dfs_status host_servers_read(struct cli_session *session, const char *what, struct control_servers *servers);
+enum dfs_status host_inventory_read(struct cli_session *session, const char *config_dir, struct host_inventory *hosts);
+void host_inventory_close(struct host_inventory *hosts);
+
+/* Whether `typed` is the host's name or IP address. */
+bool host_is_called(const struct host *host, const char *typed);
+/* Reports that no host is called so, or several are. */
+enum dfs_status host_inventory_find(const struct host_inventory *hosts, const char *typed,
+                                    const struct host **ret_host);
 
 #endif

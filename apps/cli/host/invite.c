@@ -1,9 +1,9 @@
 #include "apps/cli/host/invite.h"
 
-#include "apps/cli/setup/join_token.h"
+#include "apps/cli/host/step.h"
 #include "apps/cli/setup/neighbors.h"
-#include "apps/common/control/host_token.h"
 #include "apps/common/control/moves.h"
+#include "apps/common/os/owner.h"
 #include "apps/common/own_address.h"
 #include "core/conf/units.h"
 
@@ -43,69 +43,79 @@ void host_invite_address(const char *name, unsigned port, char ret_text[DFS_ADDR
         (void)snprintf(ret_text, DFS_ADDRESS_TEXT_BYTES, "%.250s:%u", host, (uint16_t)port);
 }
 
-static json_t *line_of(const char *address, const char *token, json_t *record)
+static int by_directory(const void *a, const void *b)
 {
-    struct dfs_conf_text line = {0};
+    return strverscmp(((const struct control_config_entry *)a)->value.data_dir,
+                      ((const struct control_config_entry *)b)->value.data_dir);
+}
+
+/* Hosts of a cluster are mostly alike, so the line suggests the disks of this one. The cluster does not know the paths
+ * of the disks that are replaced. */
+static void suggest_disks(const char *config_dir, const struct control_token *record, struct dfs_conf_text *line)
+{
+    CONTROL_SCOPED(configs) own = neighbors_data_servers(config_dir);
     char word[CLI_SHOWN_BYTES];
 
-    dfs_conf_text_add(&line, "dfs join %s --token %s", cli_shell_word(address, word), token);
-    if (json_is_true(json_object_get(record, "disks")) && json_array_size(json_object_get(record, "paths")) == 0)
-        dfs_conf_text_add(&line, " --disk DIR");
-    for (size_t i = 0; i < json_array_size(json_object_get(record, "paths")); i++)
-        dfs_conf_text_add(&line, " --disk %s",
-                          cli_shell_word(json_string_value(json_array_get(json_object_get(record, "paths"), i)), word));
-    if (json_object_get(record, "gateway") != NULL)
-        dfs_conf_text_add(&line, " --tls-certificate FILE --tls-key FILE");
-    dfs_conf_text_add(&line, " --start");
-    json_t *json = json_string(line.bytes);
-
-    dfs_conf_text_close(&line);
-    return json;
+    if (own.by_name.count == 0 || record->replaces.count > 0) {
+        dfs_conf_text_add(line, " --disk DIR");
+        return;
+    }
+    qsort(own.by_name.at, own.by_name.count, sizeof *own.by_name.at, by_directory);
+    for (size_t i = 0; i < own.by_name.count; i++)
+        dfs_conf_text_add(line, " --disk %s", cli_shell_word(own.by_name.at[i].value.data_dir, word));
 }
 
-/* Hosts of a cluster are mostly alike, so the line suggests the disks of this one. */
-static json_t *own_disks(const char *config_dir)
+struct storing {
+    const struct control_local *local;
+    const struct control_token *record;
+};
+
+static enum dfs_status store(void *ctx)
 {
-    json_t *configs = neighbors_data_servers(config_dir);
-    json_t *paths = json_array();
-    const char *name;
-    json_t *config;
+    const struct storing *storing = ctx;
+    const struct control_local *local = storing->local;
+    struct dfs_why why;
+    enum dfs_status status = dfs_become_owner(local->key.text, local->key.text, &why);
 
-    json_object_foreach(configs, name, config)
-    {
-        const char *path = control_text(config, "data_dir");
-        size_t at = 0;
-
-        while (at < json_array_size(paths) && strverscmp(json_string_value(json_array_get(paths, at)), path) < 0)
-            at++;
-        (void)json_array_insert_new(paths, at, json_string(path));
-    }
-    json_decref(configs);
-    return paths;
+    if (status == DFS_OK)
+        status = control_local_write(local, &why);
+    if (status == DFS_OK)
+        status = host_token_store(local->directory, storing->record, &why);
+    return cli_report("TOKEN", status, &why);
 }
 
-enum dfs_status host_invite(const struct control_local *local, const char *address, json_t *take_record,
-                            uint64_t life_s, json_t **ret_invitation, struct dfs_why *ret_why)
+enum dfs_status host_invite(const struct control_local *local, struct control_token record, uint64_t life_s,
+                            struct host_invitation *invitation)
 {
-    char fingerprint[FINGERPRINT_TEXT_BYTES];
-    json_t *secret = NULL;
-    enum dfs_status status = fingerprint_of_file(local->auth.ca, fingerprint, ret_why);
+    struct control_draft draft;
+    char word[CLI_SHOWN_BYTES];
+    struct dfs_why why;
+    enum dfs_status status = fingerprint_of_file(local->auth.ca, invitation->fingerprint, &why);
 
-    if (status == DFS_OK)
-        status = control_local_write(local, ret_why);
-    if (status == DFS_OK)
-        status = host_token_create(local->directory, json_incref(take_record), life_s, &secret, ret_why);
-    if (status == DFS_OK) {
-        json_t *token = json_sprintf("%s.%s", json_string_value(secret), fingerprint);
-
-        /* The cluster does not know the paths of the disks that are replaced. */
-        if (json_is_true(json_object_get(take_record, "disks")) && json_object_get(take_record, "replaces") == NULL)
-            (void)json_object_set_new(take_record, "paths", own_disks(local->directory));
-        *ret_invitation = json_pack("{s:O, s:s, s:s, s:o}", "token", token, "fingerprint", fingerprint, "address",
-                                    address, "join", line_of(address, json_string_value(token), take_record));
-        json_decref(token);
-    }
-    json_decref(secret);
-    json_decref(take_record);
+    if (status != DFS_OK)
+        return cli_report("TOKEN", status, &why);
+    control_token_draw(HOST_TOKEN_PREFIX, life_s, &draft, &record);
+    status = host_step(store, &(struct storing){local, &record});
+    (void)snprintf(invitation->token, sizeof invitation->token, "%s.%s", draft.text, invitation->fingerprint);
+    dfs_wipe(&draft, sizeof draft);
+    dfs_conf_text_add(&invitation->line, "dfs join %s --token %s", cli_shell_word(invitation->address, word),
+                      invitation->token);
+    if (record.disks)
+        suggest_disks(local->directory, &record, &invitation->line);
+    if (record.gateway != nullptr)
+        dfs_conf_text_add(&invitation->line, " --tls-certificate FILE --tls-key FILE");
+    dfs_conf_text_add(&invitation->line, " --start");
     return status;
+}
+
+json_t *host_invitation_json(const struct host_invitation *invitation)
+{
+    return json_pack("{s:s, s:s, s:s, s:s}", "token", invitation->token, "fingerprint", invitation->fingerprint,
+                     "address", invitation->address, "join", invitation->line.bytes);
+}
+
+void host_invitation_close(struct host_invitation *invitation)
+{
+    dfs_conf_text_close(&invitation->line);
+    dfs_wipe(invitation, sizeof *invitation);
 }

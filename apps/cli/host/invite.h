@@ -3,7 +3,8 @@
 #define DFS_APPS_CLI_HOST_INVITE_H
 
 #include "apps/cli/cli.h"
-#include "apps/common/control/local.h"
+#include "apps/cli/setup/join_token.h"
+#include "apps/common/control/host_token.h"
 
 /* A token for control hosts leads to all secrets. */
 #define HOST_INVITE_CONTROL_LIFE "1h"
@@ -15,11 +16,17 @@ enum dfs_status host_invite_read_life(const struct cli *cli, const char *life, u
 /* How other hosts reach this one, as HOST[:PORT]: by `name` if that resolves to a usable address, else by address. */
 void host_invite_address(const char *name, unsigned port, char ret_text[DFS_ADDRESS_TEXT_BYTES]);
 
-/*
- * Stores a token with the members of apps/common/control/host_token.h, and activates this host's agent. The caller must
- * be the owner of the files. *ret_invitation has "token", "fingerprint", "address" and "join", which is the whole line.
- */
-enum dfs_status host_invite(const struct control_local *local, const char *address, json_t *take_record,
-                            uint64_t life_s, json_t **ret_invitation, struct dfs_why *ret_why);
+struct host_invitation {
+    char fingerprint[FINGERPRINT_TEXT_BYTES];
+    char token[sizeof(struct control_draft) + FINGERPRINT_TEXT_BYTES];
+    const char *address;
+    struct dfs_conf_text line;
+};
+
+/* Stores a token that admits what `record` says, and activates this host's agent. `invitation` has its address. */
+enum dfs_status host_invite(const struct control_local *local, struct control_token record, uint64_t life_s,
+                            struct host_invitation *invitation);
+json_t *host_invitation_json(const struct host_invitation *invitation);
+void host_invitation_close(struct host_invitation *invitation);
 
 #endif

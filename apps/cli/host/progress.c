@@ -2,13 +2,10 @@
 
 #include "apps/cli/host/gateway.h"
 #include "apps/common/control/call.h"
-#include "apps/common/control/host_token.h"
-#include "apps/common/control/plan.h"
+#include "apps/common/control/offer.h"
 #include "apps/common/daemon/data_dir.h"
 #include "apps/common/daemon/orders.h"
 #include "apps/common/os/waiting.h"
-#include "apps/common/setup/making.h"
-#include "core/base/mem.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -33,128 +30,117 @@ struct waiter {
     int control_hosts;
 };
 
-static json_t *node_of(const struct host_disk *disk)
-{
-    struct dfs_id node = {{0}};
-
-    (void)dfs_data_dir_owner(disk->path, &node);
-    return making_id_json(&node);
-}
-
-static enum dfs_status ask(const struct waiter *waiter, json_t **ret_reply, struct dfs_why *ret_why)
+/* The host asks with the certificate of one of its servers. */
+static enum dfs_status ask(const struct waiter *waiter, const struct control_progress_request *request,
+                           struct control_progress_reply *ret_reply, struct dfs_why *ret_why)
 {
     const struct host_roles *roles = waiter->roles;
-    json_t *nodes = json_array();
-    char file[HOST_DISK_NAME_BYTES + sizeof ".json"];
-    struct dfs_daemon_config *config = dfs_alloc_zero(sizeof *config);
+    char file[HOST_DISK_NAME_BYTES + sizeof ".json"] = "meta.json";
+    enum dfs_role role = DFS_ROLE_META;
+    struct dfs_daemon_config config;
     struct dfs_conf_error error;
 
-    for (int i = 0; i < roles->disks->count; i++)
-        (void)json_array_append_new(nodes, node_of(&roles->disks->at[i]));
-    (void)snprintf(file, sizeof file, "%s.json", roles->is_control ? "meta" : roles->disks->at[0].name);
-    json_t *request = json_pack("{s:s, s:b, s:o}", "verb", "progress", "control", roles->is_control, "nodes", nodes);
-    enum dfs_status status = dfs_config_read(control_path(roles->config_dir, file).text,
-                                             roles->is_control ? DFS_ROLE_META : DFS_ROLE_DATA, config, &error);
-    const struct control_route route = {.ca.path = config->ca,
-                                        .certificate.path = config->certificate,
-                                        .key.path = config->key,
+    if (!roles->is_control) {
+        (void)snprintf(file, sizeof file, "%s.json", roles->disks->at[0].name);
+        role = DFS_ROLE_DATA;
+    }
+    const enum dfs_status status = dfs_config_read(control_path(roles->config_dir, file).text, role, &config, &error);
+    const struct control_route route = {.ca.path = config.ca,
+                                        .certificate.path = config.certificate,
+                                        .key.path = config.key,
                                         .to = *waiter->agent,
                                         .timeout_ns = CONTROL_COMMAND_NS};
 
     if (status == DFS_OK)
-        status = control_ask(&route, json_incref(request), ret_reply, ret_why);
-    else
-        dfs_why_set(ret_why, "%s", error.text);
-    json_decref(request);
-    dfs_free(config);
+        return control_ask_progress(&route, request, ret_reply, ret_why);
+    dfs_why_set(ret_why, "%s", error.text);
     return status;
 }
 
-static void judge_disks(const struct host_disks *disks, json_t *reply, struct lack *lack)
+static void judge_disk(const struct host_disk *disk, const struct dfs_id *node,
+                       const struct control_progress_reply *reply, struct lack *lack)
 {
-    for (int i = 0; i < disks->count && lack->why.text[0] == '\0'; i++) {
-        const struct host_disk *disk = &disks->at[i];
-        json_t *id = node_of(disk);
-        json_t *server = json_object_get(json_object_get(reply, "servers"), json_string_value(id));
-        const char *state = control_text(server, "state");
+    char id[DFS_ID_TEXT_BYTES];
 
-        if (json_object_get(json_object_get(reply, "revoked"), json_string_value(id)) != NULL) {
-            dfs_why_set(&lack->why, HOST_WORDS_REVOKED_DISK, disk->path);
-            lack->is_final = true;
-        } else if (server == NULL || json_is_true(json_object_get(server, "stopped"))) {
-            dfs_why_set(
-                &lack->why,
-                "the data server of %.80s has not joined; see journalctl -u dfs-data@%s. Open the metadata port "
-                "for TCP and UDP, or after a restore, run dfs host reconnect",
-                disk->path, disk->name);
-        } else if (!json_is_true(json_object_get(server, "reached"))) {
-            dfs_why_set(&lack->why, "the cluster cannot connect to this host's data server at %s; open that port",
-                        control_text(server, "address"));
-            lack->is_lasting = true;
-        } else if (strcmp(state, "ACTIVE") != 0 && strcmp(state, "DRAINING") != 0) {
-            dfs_why_set(&lack->why, "the data server of %.150s is %s", disk->path, state);
-        }
-        json_decref(id);
+    dfs_id_print(node, id);
+    const struct control_server_state *server = control_server_state_at(&reply->servers, id);
+
+    if (control_flag_at(&reply->revoked, id) != nullptr) {
+        dfs_why_set(&lack->why, OFFER_WORDS_REVOKED_DISK, disk->path);
+        lack->is_final = true;
+    } else if (server == nullptr || server->stopped) {
+        dfs_why_set(&lack->why,
+                    "the data server of %.80s has not joined; see journalctl -u dfs-data@%s. Open the metadata port "
+                    "for TCP and UDP, or after a restore, run dfs host reconnect",
+                    disk->path, disk->name);
+    } else if (!server->reached) {
+        dfs_why_set(&lack->why, "the cluster cannot connect to this host's data server at %s; open that port",
+                    server->address);
+        lack->is_lasting = true;
+    } else if (strcmp(server->state, dfs_node_state_name(DFS_NODE_ACTIVE)) != 0 &&
+               strcmp(server->state, dfs_node_state_name(DFS_NODE_DRAINING)) != 0) {
+        dfs_why_set(&lack->why, "the data server of %.150s is %s", disk->path, server->state);
     }
 }
 
 /* With three hosts, the join is complete only when there is failover. */
-static void judge_control(struct waiter *waiter, json_t *reply, struct lack *lack)
+static void judge_control(struct waiter *waiter, const struct control_progress_reply *reply, struct lack *lack)
 {
-    json_t *own = control_read_json(waiter->roles->config_dir, CONTROL_HOST_FILE);
-    struct control_hosts hosts = {0};
-    const bool has_list = control_hosts_from_json(json_object_get(reply, "list"), &hosts);
-    const int at = control_find_name(&hosts, control_text(own, "name"));
-    const struct control_host *host = &hosts.at[at >= 0 ? at : 0];
-    const char *trouble = control_text(json_object_get(reply, "troubles"), host->name);
+    CONTROL_SCOPED(identity) own = control_load_identity(waiter->roles->config_dir, CONTROL_HOST_FILE);
+    const struct control_hosts *hosts = &reply->list;
+    const int at = control_find_name(hosts, own.name);
+    const char *const *trouble = control_text_at(&reply->troubles, own.name);
 
-    json_decref(own);
-    waiter->control_hosts = hosts.count == 0;
-    for (int i = 0; i < hosts.count; i++)
-        waiter->control_hosts += !control_is(&hosts.at[i], DFS_HOST_JOINING);
-    const bool wants_etcd = waiter->control_hosts >= CONTROL_HOSTS_MIN || (hosts.flags & CONTROL_COMMITTED) != 0;
+    waiter->control_hosts = hosts->count == 0;
+    for (int i = 0; i < hosts->count; i++)
+        waiter->control_hosts += !control_is(&hosts->at[i], DFS_HOST_JOINING);
+    const bool wants_etcd = waiter->control_hosts >= CONTROL_HOSTS_MIN || (hosts->flags & CONTROL_COMMITTED) != 0;
 
-    if (has_list && hosts.count == 0) /* the first host */
+    if (hosts->count == 0) /* the first host */
         return;
-    if (at < 0 || control_is(host, DFS_HOST_JOINING))
+    lack->is_lasting = control_has_trouble(&reply->troubles, own.name, CONTROL_TROUBLE_DOWN);
+    if (at < 0 || control_is(&hosts->at[at], DFS_HOST_JOINING))
         dfs_why_set(&lack->why, "the cluster does not list this control host as started");
-    else if (strcmp(trouble, "down") == 0)
+    else if (lack->is_lasting)
         dfs_why_set(&lack->why, "the cluster cannot connect to this host's dfs-control; open the ports %u to %u",
-                    host->auth.port - CONTROL_PORT_PEER, host->meta.port);
-    else if (wants_etcd && !control_is(host, CONTROL_HOST_VOTER))
+                    hosts->at[at].auth.port - CONTROL_PORT_PEER, hosts->at[at].meta.port);
+    else if (wants_etcd && !control_is(&hosts->at[at], CONTROL_HOST_VOTER))
         dfs_why_set(&lack->why, "this host is not a voting member of etcd yet");
-    else if (wants_etcd && (!hosts.is_shared || !host->has_metadata))
+    else if (wants_etcd && (!hosts->is_shared || !hosts->at[at].has_metadata))
         dfs_why_set(&lack->why, "this host's metadata server does not have the metadata yet");
-    else if (trouble[0] != '\0')
-        dfs_why_set(&lack->why, "this control host is %s", trouble);
-    lack->is_lasting = strcmp(trouble, "down") == 0;
-    for (int i = 0; i < hosts.count && wants_etcd && lack->why.text[0] == '\0'; i++)
-        if (control_serves(&hosts.at[i]) && !hosts.at[i].has_metadata &&
-            json_object_get(json_object_get(reply, "troubles"), hosts.at[i].name) == NULL)
-            dfs_why_set(&lack->why, "the metadata server of %s does not have the metadata yet", hosts.at[i].name);
+    else if (trouble != nullptr)
+        dfs_why_set(&lack->why, "this control host is %s", *trouble);
+    for (int i = 0; i < hosts->count && wants_etcd && lack->why.text[0] == '\0'; i++)
+        if (control_serves(&hosts->at[i]) && !hosts->at[i].has_metadata &&
+            control_text_at(&reply->troubles, hosts->at[i].name) == nullptr)
+            dfs_why_set(&lack->why, "the metadata server of %s does not have the metadata yet", hosts->at[i].name);
 }
 
 static struct lack find_lack(struct waiter *waiter)
 {
     const struct host_roles *roles = waiter->roles;
-    json_t *missing = host_units_missing(roles);
+    const struct host_disks *disks = roles->disks;
+    json_auto_t *missing = host_units_missing(roles);
+    struct dfs_id nodes[HOST_DISKS_MAX] = {};
+    const struct control_progress_request request = {.nodes = {nodes, (size_t)disks->count},
+                                                     .control = roles->is_control};
+    CONTROL_SCOPED(progress_reply) reply = {};
     struct lack lack = {.why.text = ""};
-    json_t *reply = NULL;
 
+    for (int i = 0; i < disks->count; i++)
+        (void)dfs_data_dir_owner(disks->at[i].path, &nodes[i]);
     if (json_array_size(missing) > 0) {
         dfs_why_set(&lack.why, "a server is not running (%s); see its log with journalctl",
                     json_string_value(json_array_get(missing, 0)));
         lack.is_lasting = true;
-    } else if ((roles->is_control || roles->disks->count > 0) && ask(waiter, &reply, &lack.why) == DFS_OK) {
-        lack.why.text[0] = '\0';
+    } else if ((roles->is_control || disks->count > 0) && ask(waiter, &request, &reply, &lack.why) == DFS_OK) {
         if (roles->is_control)
-            judge_control(waiter, reply, &lack);
-        judge_disks(roles->disks, reply, &lack);
+            judge_control(waiter, &reply, &lack);
+        for (int i = 0; i < disks->count && lack.why.text[0] == '\0'; i++)
+            judge_disk(&disks->at[i], &nodes[i], &reply, &lack);
     }
     if (lack.why.text[0] == '\0' && roles->is_gateway && !host_gateway_answers(roles->config_dir, "/readyz"))
         dfs_why_set(&lack.why, "the gateway is not ready; see journalctl -u dfs-s3");
-    json_decref(missing);
-    json_decref(reply);
     return lack;
 }
 
@@ -203,8 +189,10 @@ enum dfs_status host_progress_await(const struct host_roles *roles, bool starts,
 {
     struct waiter waiter = {.roles = roles, .agent = agent};
     const bool uses_systemd = starts && host_units_apply(roles->config_dir);
-    enum dfs_status rc = uses_systemd ? host_units_start(roles) : DFS_OK;
+    enum dfs_status rc = DFS_OK;
 
+    if (uses_systemd)
+        rc = host_units_start(roles);
     *ret_progress = (struct host_progress){.to_start = uses_systemd ? json_array() : host_units_missing(roles)};
     if (rc != DFS_OK || json_array_size(ret_progress->to_start) > 0)
         return rc;

@@ -1,7 +1,7 @@
 #include "apps/cli/host/units.h"
 
 #include "apps/cli/host/gateway.h"
-#include "apps/common/control/local.h"
+#include "apps/common/control/record.h"
 #include "apps/common/os/file.h"
 #include "apps/common/setup/service.h"
 #include "core/base/assert.h"
@@ -68,11 +68,15 @@ enum dfs_status host_units_stop_disk(const struct host_disk *disk)
     return host_systemctl((const char *const[]){"stop", unit.text, NULL});
 }
 
-json_t *host_units_stop_advice(const char *config_dir, const struct host_disk *disk)
+struct dfs_why host_units_stop_advice(const char *config_dir, const struct host_disk *disk)
 {
+    struct dfs_why advice;
+
     if (host_units_apply(config_dir))
-        return json_sprintf("add --start, or run systemctl stop %s", unit_of(disk).text);
-    return json_sprintf("stop the dfs-data that runs with %s.json", disk->name);
+        dfs_why_set(&advice, "add --start, or run systemctl stop %s", unit_of(disk).text);
+    else
+        dfs_why_set(&advice, "stop the dfs-data that runs with %s.json", disk->name);
+    return advice;
 }
 
 static enum dfs_status enable(const char *unit)
@@ -109,11 +113,9 @@ static void add_command(json_t *commands, const char *config_dir, const char *un
 
 static bool server_runs(const char *config_dir, const char *file)
 {
-    json_t *config = control_read_json(config_dir, file);
-    const bool runs = dfs_directory_is_locked(control_text(config, "data_dir"));
+    CONTROL_SCOPED(config) config = control_load_config(config_dir, file);
 
-    json_decref(config);
-    return runs;
+    return dfs_directory_is_locked(config.data_dir);
 }
 
 json_t *host_units_missing(const struct host_roles *roles)

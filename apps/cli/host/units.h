@@ -21,8 +21,8 @@ enum dfs_status host_systemctl(const char *const words[]);
 
 /* Stops the disk's data server. */
 enum dfs_status host_units_stop_disk(const struct host_disk *disk);
-/* How the user does that, as a clause. A new reference. */
-json_t *host_units_stop_advice(const char *config_dir, const struct host_disk *disk);
+/* How the user does that, as a clause. */
+struct dfs_why host_units_stop_advice(const char *config_dir, const struct host_disk *disk);
 
 /* Enables and starts the units. */
 enum dfs_status host_units_start(const struct host_roles *roles);

@@ -89,9 +89,9 @@ static enum dfs_status fetch_hosts(const struct control_local *local, struct con
     const dfs_time_ns began = dfs_real_mono();
     enum dfs_status status;
 
-    do
-        status = control_fetch_hosts(local, hosts, ret_why);
-    while (control_pause_for_retry(status, began));
+    while ((status = control_fetch_hosts(local, hosts, ret_why)) != DFS_OK &&
+           dfs_real_mono() - began < CONTROL_RETRY_NS)
+        (void)usleep(POLL_US);
     dfs_waiting_stop(waiting);
     return status;
 }

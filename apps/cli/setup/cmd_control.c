@@ -1,17 +1,17 @@
 /* dfs control: adds, lists and removes control hosts. This host's agent does the work. */
-#include "apps/cli/setup/control_join.h"
+#include "apps/cli/calls.h"
+#include "apps/cli/host/options.h"
 #include "apps/cli/setup/control_recover.h"
+#include "apps/cli/setup/control_join.h"
+#include "apps/cli/setup/control_remove.h"
 #include "apps/cli/setup/join_token.h"
-#include "apps/common/setup/service.h"
 #include "apps/common/auth/stored_rank.h"
 #include "apps/common/control/call.h"
 #include "apps/common/control/etcd_program.h"
 #include "apps/common/os/file.h"
 #include "apps/common/os/owner.h"
-#include "apps/common/os/password.h"
-#include "apps/common/os/waiting.h"
+#include "core/base/minmax.h"
 #include "core/conf/units.h"
-#include "core/conf/words.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -26,10 +26,6 @@
 struct given {
     const char *expires;
     bool witness;
-    const char *token;
-    const char *token_file;
-    const char *address;
-    const char *data_dir;
     bool yes;
     bool force;
     const char *config_dir;
@@ -41,6 +37,7 @@ struct command {
     json_t *lost; /* all values of --lost */
     const char *directory;
     struct control_local local;
+    struct control_route agent;
     struct dfs_why why;
 };
 
@@ -74,40 +71,26 @@ static enum dfs_status open_local(struct command *command)
                       "or first move the journal back with dfs-meta --move-journal local");
     const enum dfs_status status = control_local_read(command->directory, &command->local, &command->why);
 
-    return status == DFS_OK ? dfs_become_owner(command->local.key.text, command->local.key.text, &command->why)
-                            : status;
+    if (status != DFS_OK)
+        return status;
+    command->agent = control_route_to(&command->local, nullptr);
+    command->agent.patience = CONTROL_THROUGH_START;
+    command->agent.waiting = "dfs: control: waiting for dfs-control on this host";
+    return dfs_become_owner(command->local.key.text, command->local.key.text, &command->why);
 }
 
-/* How long a request that fails in this way is retried. */
-static dfs_duration_ns patience_for(enum dfs_status status)
+/* Returns the status of a request, with advice if the agent has not responded. */
+static enum dfs_status explain(struct command *command, enum dfs_status status)
 {
-    if (status == DFS_PRECONDITION_FAILED) /* a handover of the primary auth server may follow a failover */
-        return 3 * CONTROL_RETRY_NS;
-    return status == DFS_UNREACHABLE || status == DFS_UNAVAILABLE || status == DFS_TIMEOUT ? CONTROL_RETRY_NS : 0;
-}
+    const struct dfs_why why = command->why;
 
-static enum dfs_status ask_agent(struct command *command, json_t *take_request, json_t **ret_reply)
-{
-    const struct control_route route = control_route_to(&command->local, NULL);
-    const dfs_time_ns began = dfs_real_mono();
-    struct dfs_waiting *waiting = dfs_waiting_start("dfs: control: waiting for dfs-control on this host");
-    struct dfs_why why;
-    enum dfs_status status;
-
-    while ((status = control_ask(&route, json_incref(take_request), ret_reply, &why)) != DFS_OK) {
-        dfs_why_set(&command->why, "%s%s", why.text,
-                    status == DFS_UNREACHABLE ? "; run systemctl start dfs-control, or check its log" : "");
-        if (dfs_real_mono() - began >= patience_for(status))
-            break;
-        (void)usleep(POLL_US);
-    }
-    dfs_waiting_stop(waiting);
+    if (status != DFS_UNREACHABLE)
+        return status;
     /* The agent runs, but does not listen until the metadata accepts changes. */
-    if (status == DFS_UNREACHABLE && control_has(command->directory, CONTROL_RESTORED_FILE) &&
-        dfs_directory_is_locked(command->directory))
-        status = refuse(command, status,
-                        "this host's recovery or restore is not complete; dfs status says what it waits for");
-    json_decref(take_request);
+    if (control_has(command->directory, CONTROL_RESTORED_FILE) && dfs_directory_is_locked(command->directory))
+        return refuse(command, status,
+                      "this host's recovery or restore is not complete; dfs status says what it waits for");
+    dfs_why_set(&command->why, "%s; run systemctl start dfs-control, or check its log", why.text);
     return status;
 }
 
@@ -129,8 +112,9 @@ static enum dfs_status check_names(const struct command *command)
 
 /* dfs control token ------------------------------------------------------------------------------------------------ */
 
-static enum dfs_status request_tokens(struct command *command, int64_t life_s, json_t **ret_tokens)
+static enum dfs_status request_tokens(struct command *command, int64_t life_s, struct control_token_reply *ret_reply)
 {
+    CONTROL_SCOPED(token_request) ask = {.life_s = (uint64_t)life_s, .witness = command->given.witness};
     const bool is_first = !control_has(command->directory, CONTROL_HOST_FILE);
     struct control_etcd etcd;
 
@@ -142,18 +126,13 @@ static enum dfs_status request_tokens(struct command *command, int64_t life_s, j
     if (is_first && dfs_stored_rank(&command->local.auth).place != DFS_AUTH_FIRST)
         return refuse(command, DFS_REFUSED,
                       "the first control host must run the primary auth server, but this one is a secondary");
-    enum dfs_status status = is_first ? control_local_write(&command->local, &command->why) : DFS_OK;
+    enum dfs_status status = DFS_OK;
 
-    if (status != DFS_OK)
+    if (is_first && (status = control_local_write(&command->local, &command->why)) != DFS_OK)
         return status;
-    json_t *names = json_array();
-
     for (int i = 0; i < command->cli->operands_count; i++)
-        (void)json_array_append_new(names, json_string(command->cli->operands[i]));
-    status = ask_agent(command,
-                       json_pack("{s:s, s:o, s:I, s:b}", "verb", "token", "names", names, "life_s", (json_int_t)life_s,
-                                 "witness", command->given.witness),
-                       ret_tokens);
+        CONTROL_ADD(ask.names, command->cli->operands[i]);
+    status = explain(command, control_ask_token(&command->agent, &ask, ret_reply, &command->why));
     if (status != DFS_OK && is_first)
         control_remove(command->directory, CONTROL_HOST_FILE);
     return status;
@@ -164,7 +143,8 @@ static enum dfs_status run_token(struct cli *cli, struct command *command)
     begin(cli, command);
     const char *life = cli_given_or(command->given.expires, TOKEN_LIFE);
     char fingerprint[FINGERPRINT_TEXT_BYTES];
-    json_t *tokens = NULL;
+    CONTROL_SCOPED(token_reply) reply = {};
+    json_auto_t *tokens = json_object();
     int64_t life_ns;
     const enum dfs_status rc = check_names(command);
 
@@ -181,139 +161,80 @@ static enum dfs_status run_token(struct cli *cli, struct command *command)
     if (status == DFS_OK)
         status = fingerprint_of_file(command->local.auth.ca, fingerprint, &command->why);
     if (status == DFS_OK)
-        status = request_tokens(command, life_s, &tokens);
+        status = request_tokens(command, life_s, &reply);
     if (status != DFS_OK)
         return cli_fail("control token", status, command->why.text);
-    for (int i = 0; i < command->cli->operands_count; i++) {
-        const char *name = command->cli->operands[i];
+    for (size_t i = 0; i < reply.by_name.count; i++) {
+        const struct control_text_entry *token = &reply.by_name.at[i];
 
-        (void)json_object_set_new(tokens, name, json_sprintf("%s.%s", control_text(tokens, name), fingerprint));
+        (void)json_object_set_new(tokens, token->key, json_sprintf("%s.%s", token->value, fingerprint));
         if (!command->cli->json)
-            (void)printf("%s  %s\n", name, control_text(tokens, name));
+            (void)printf("%s  %s.%s\n", token->key, token->value, fingerprint);
     }
     if (command->cli->json)
         cli_print_json(json_incref(tokens));
     else if (isatty(STDOUT_FILENO))
         (void)printf("\nKeep tokens secret. Each works once, within %s. On the new host, run: dfs control join %s%s\n",
                      life, command->local.name, command->given.witness ? " --witness" : "");
-    json_decref(tokens);
     return DFS_OK;
-}
-
-/* dfs control join ------------------------------------------------------------------------------------------------- */
-
-static enum dfs_status run_join(struct cli *cli, struct command *command)
-{
-    begin(cli, command);
-    const char *file = command->given.token_file;
-    char line[DFS_PASSWORD_BYTES_MAX + 1] = "";
-    struct control_join_options options = {.host = command->cli->operands[0],
-                                           .token = command->given.token,
-                                           .address = command->given.address,
-                                           .config_dir = command->directory,
-                                           .data_dir = cli_given_or(command->given.data_dir, SERVICE_DATA_DIR),
-                                           .is_witness = command->given.witness};
-
-    if (options.token != NULL && file != NULL)
-        return cli_bad_usage(command->cli, "--token and --token-file cannot be combined");
-    if (options.token == NULL) {
-        if (dfs_password_read(file, "token: ", false, line, &command->why) != DFS_OK)
-            return file != NULL ? cli_bad_usage(command->cli, "--token-file: %s", command->why.text)
-                                : cli_bad_usage(command->cli, "missing token; use --token or --token-file");
-        /* A line from dfs control token begins with the host's name. */
-        options.token = strrchr(line, ' ') != NULL ? strrchr(line, ' ') + 1 : line;
-    }
-    const enum dfs_status rc = control_join(command->cli, &options);
-
-    dfs_wipe(line, sizeof line);
-    return rc;
 }
 
 /* dfs control list ------------------------------------------------------------------------------------------------- */
 
-/* The caller releases *ret_reply. */
-static enum dfs_status list_from_agent(struct command *command, struct control_hosts *ret_hosts, json_t **ret_reply)
+struct row {
+    struct control_address_text address;
+    const char *metadata;
+    const char *auth;
+    const char *etcd;
+    const char *state;
+    bool shows_sync; /* the journal is streamed, and this host has a metadata server */
+};
+
+/* Only the agent probes the hosts, and only its reply has a source. */
+static const char *state_of(const struct control_list_reply *reply, const struct control_host *host)
 {
-    const enum dfs_status status = ask_agent(command, json_pack("{s:s}", "verb", "list"), ret_reply);
+    const char *const *trouble = control_text_at(&reply->troubles, host->name);
+    const bool is_witness = control_is(host, DFS_HOST_WITNESS);
 
-    if (status == DFS_OK && !control_hosts_from_json(json_object_get(*ret_reply, "list"), ret_hosts))
-        return refuse(command, DFS_BAD_REQUEST, "invalid response; restart dfs-control");
-    return status;
-}
-
-static void take_hosts(void *ctx, const struct dfs_client_result *result)
-{
-    if (result->status == DFS_OK && result->number == DFS_MSG_HOSTS_DONE)
-        control_hosts_from_wire(result->message, ctx);
-}
-
-static enum dfs_status list_as_client(const struct command *command, struct control_hosts *ret_hosts)
-{
-    static const struct dfs_m_hosts message;
-    struct cli_session session;
-    enum dfs_status rc = cli_session_open(&session, command->cli, true, "control list");
-
-    if (rc != DFS_OK)
-        return rc;
-    rc = cli_session_do(&session, "control list", DFS_CLIENT_HOSTS, &message, take_hosts, ret_hosts);
-    cli_session_close(&session);
-    return rc;
-}
-
-/* `troubles`: NULL if the hosts were not probed. */
-static const char *state_of(const struct control_hosts *hosts, const struct control_host *host, json_t *troubles)
-{
     if (control_is(host, CONTROL_HOST_LEAVING))
         return "leaving";
     if (control_is(host, DFS_HOST_JOINING))
         return "not started";
-    if (json_object_get(troubles, host->name) != NULL)
-        return control_text(troubles, host->name);
-    if (hosts->is_shared && !host->has_metadata && !control_is(host, DFS_HOST_WITNESS))
+    if (trouble != nullptr)
+        return *trouble;
+    if (reply->list.is_shared && !host->has_metadata && !is_witness)
         return "not ready";
-    return troubles == NULL || (control_is(host, DFS_HOST_WITNESS) && !control_is(host, CONTROL_HOST_VOTER)) ? "joined"
-                                                                                                             : "up";
+    if (reply->source == nullptr || (is_witness && !control_is(host, CONTROL_HOST_VOTER)))
+        return "joined";
+    return "up";
 }
 
-static bool is_streamed(const struct control_hosts *hosts)
+static struct row row_of(const struct control_list_reply *reply, const struct control_host *host)
 {
-    for (int i = 0; i < hosts->count; i++) {
-        if (hosts->at[i].is_in_sync)
-            return true;
-    }
-    return false;
-}
+    struct row row = {control_address_text(host->etcd), "none", "none", "waiting", state_of(reply, host), false};
 
-static json_t *row_of(const struct control_hosts *hosts, const struct control_host *host, json_t *troubles)
-{
-    const bool is_witness = control_is(host, DFS_HOST_WITNESS);
-    const char *metadata = dfs_id_equal(&host->meta_node, &hosts->leader) ? "leader"
-                           : host->has_metadata                           ? "standby"
-                                                                          : "waiting";
-    const char *auth = control_is(host, DFS_HOST_PRIMARY) ? "primary" : "secondary";
-    const char *etcd = control_is(host, CONTROL_HOST_VOTER) ? "voter" : host->member != 0 ? "learner" : "waiting";
-    json_t *row = json_pack("{s:s, s:o, s:s, s:s, s:s, s:s}", "name", host->name, "address",
-                            control_address_json("", is_witness ? host->etcd : host->auth), "metadata",
-                            is_witness ? "none" : metadata, "auth", is_witness ? "none" : auth, "etcd", etcd, "state",
-                            state_of(hosts, host, troubles));
-
-    if (is_streamed(hosts) && !is_witness)
-        (void)json_object_set_new(row, "in_sync", json_boolean(host->is_in_sync));
+    if (control_is(host, CONTROL_HOST_VOTER))
+        row.etcd = "voter";
+    else if (host->member != 0)
+        row.etcd = "learner";
+    if (control_is(host, DFS_HOST_WITNESS))
+        return row;
+    row.address = control_address_text(host->auth);
+    row.auth = control_is(host, DFS_HOST_PRIMARY) ? "primary" : "secondary";
+    for (int i = 0; i < reply->list.count; i++)
+        row.shows_sync |= reply->list.at[i].is_in_sync;
+    if (dfs_id_equal(&host->meta_node, &reply->list.leader))
+        row.metadata = "leader";
+    else if (host->has_metadata)
+        row.metadata = "standby";
+    else
+        row.metadata = "waiting";
     return row;
-}
-
-static const char *metadata_column(json_t *row)
-{
-    json_t *in_sync = json_object_get(row, "in_sync");
-
-    if (in_sync == NULL || strcmp(control_text(row, "metadata"), "standby") != 0)
-        return control_text(row, "metadata");
-    return json_is_true(in_sync) ? "in sync" : "spare";
 }
 
 static void print_shortfall(const struct control_hosts *hosts)
 {
-    const int missing = CONTROL_HOSTS_MIN - (hosts->count > 0 ? hosts->count : 1);
+    const int missing = CONTROL_HOSTS_MIN - hosts->count - (hosts->count == 0);
     int full = 0;
     int ready = 0;
 
@@ -334,108 +255,158 @@ static void print_shortfall(const struct control_hosts *hosts)
         (void)printf("No failover: no standby is running with a copy of the metadata.\n");
 }
 
-static void print_list(const struct command *command, const struct control_hosts *hosts, json_t *troubles)
+static void print_json(const struct control_list_reply *reply)
+{
+    json_t *rows = json_array();
+
+    for (const struct control_host *host = reply->list.at; host < reply->list.at + reply->list.count; host++) {
+        const struct row row = row_of(reply, host);
+        json_t *json = json_pack("{s:s, s:s, s:s, s:s, s:s, s:s}", "name", host->name, "address", row.address.text,
+                                 "metadata", row.metadata, "auth", row.auth, "etcd", row.etcd, "state", row.state);
+
+        if (row.shows_sync)
+            (void)json_object_set_new(json, "in_sync", json_boolean(host->is_in_sync));
+        (void)json_array_append_new(rows, json);
+    }
+    cli_print_json(json_pack("{s:s, s:o}", "journal", reply->list.is_shared ? "etcd" : "local", "hosts", rows));
+}
+
+static void print_table(const struct control_list_reply *reply)
 {
     static const char format[] = "%-*s  %-21s  %-8s  %-9s  %-7s  %s\n";
-    json_t *rows = json_array();
+    const struct control_hosts *hosts = &reply->list;
     size_t width = strlen("NAME");
 
-    for (int i = 0; i < hosts->count; i++) {
-        (void)json_array_append_new(rows, row_of(hosts, &hosts->at[i], troubles));
-        if (strlen(hosts->at[i].name) > width)
-            width = strlen(hosts->at[i].name);
-    }
-    if (command->cli->json) {
-        cli_print_json(json_pack("{s:s, s:o}", "journal", hosts->is_shared ? "etcd" : "local", "hosts", rows));
-        return;
-    }
+    for (int i = 0; i < hosts->count; i++)
+        width = dfs_max(width, strlen(hosts->at[i].name));
     if (hosts->count > 0)
         (void)printf(format, (int)width, "NAME", "ADDRESS", "METADATA", "AUTH", "ETCD", "STATE");
-    for (size_t i = 0; i < json_array_size(rows); i++) {
-        json_t *row = json_array_get(rows, i);
+    for (const struct control_host *host = hosts->at; host < hosts->at + hosts->count; host++) {
+        struct row row = row_of(reply, host);
 
-        (void)printf(format, (int)width, dfs_quote_text(control_text(row, "name")).text, control_text(row, "address"),
-                     metadata_column(row), control_text(row, "auth"), control_text(row, "etcd"),
-                     control_text(row, "state"));
+        if (row.shows_sync && host->has_metadata && !dfs_id_equal(&host->meta_node, &hosts->leader))
+            row.metadata = host->is_in_sync ? "in sync" : "spare";
+        (void)printf(format, (int)width, dfs_quote_text(host->name).text, row.address.text, row.metadata, row.auth,
+                     row.etcd, row.state);
     }
     print_shortfall(hosts);
-    json_decref(rows);
+}
+
+static enum dfs_status read_list(struct command *command, struct control_list_reply *reply)
+{
+    DFS_OWNED struct dfs_m_hosts_done *listed = nullptr;
+    enum dfs_status status;
+
+    if (command->cli->profile != nullptr || !control_has(command->directory, "meta.json")) {
+        status = cli_connect(command->cli, "control list");
+        if (status == DFS_OK)
+            status = cli_call_hosts(&command->cli->session, "control list", &(struct dfs_m_hosts){}, &listed);
+        if (status == DFS_OK)
+            control_hosts_from_wire(listed, &reply->list);
+        return status;
+    }
+    reply->list.is_shared = control_has_external_etcd(command->directory);
+    if (reply->list.is_shared || !control_has(command->directory, CONTROL_HOST_FILE))
+        return DFS_OK;
+    status = open_local(command);
+    if (status == DFS_OK)
+        status = explain(command, control_ask_list(&command->agent, nullptr, reply, &command->why));
+    if (status == DFS_OK && reply->stale[0] != '\0')
+        (void)fprintf(stderr, "dfs: warning: this list may be outdated: %s\n", reply->stale);
+    return cli_report("control list", status, &command->why);
 }
 
 static enum dfs_status run_list(struct cli *cli, struct command *command)
 {
     begin(cli, command);
-    struct control_hosts hosts = {0};
-    json_t *reply = NULL;
-    enum dfs_status rc = DFS_OK;
+    CONTROL_SCOPED(list_reply) reply = {};
+    const enum dfs_status status = read_list(command, &reply);
 
-    if (command->cli->profile != NULL || !control_has(command->directory, "meta.json")) {
-        rc = list_as_client(command, &hosts);
-    } else if (control_has_external_etcd(command->directory)) {
-        hosts.is_shared = true;
-    } else if (control_has(command->directory, CONTROL_HOST_FILE)) {
-        enum dfs_status status = open_local(command);
-
-        if (status == DFS_OK)
-            status = list_from_agent(command, &hosts, &reply);
-        rc = status == DFS_OK ? DFS_OK : cli_fail("control list", status, command->why.text);
-    }
-    if (json_object_get(reply, "stale") != NULL)
-        (void)fprintf(stderr, "dfs: warning: this list may be outdated: %s\n", control_text(reply, "stale"));
-    if (rc == DFS_OK)
-        print_list(command, &hosts, json_object_get(reply, "troubles"));
-    json_decref(reply);
-    return rc;
+    if (status == DFS_OK && cli->json)
+        print_json(&reply);
+    else if (status == DFS_OK)
+        print_table(&reply);
+    return status;
 }
 
 /* dfs control remove ----------------------------------------------------------------------------------------------- */
 
-/* NULL: the removal is complete. */
-static const char *removal_phase(const struct control_hosts *hosts, json_t *reply, const char *name)
+/* nullptr: the removal is complete. */
+static const char *removal_phase(const struct control_list_reply *reply, const char *name)
 {
+    const struct control_hosts *hosts = &reply->list;
     const int at = control_find_name(hosts, name);
     const int primary = control_find_flag(hosts, DFS_HOST_PRIMARY);
 
-    if (json_object_get(reply, "stale") != NULL)
+    if (reply->stale[0] != '\0')
         return "waiting for a metadata leader";
+    if (at >= 0 && at == control_find_node(hosts, &hosts->leader))
+        return "moving the metadata leadership";
     if (at >= 0)
-        return at == control_find_node(hosts, &hosts->leader) ? "moving the metadata leadership" : "removing the host";
-    if (primary >= 0 &&
-        strcmp(control_text(json_object_get(reply, "troubles"), hosts->at[primary].name), "promoting") == 0)
+        return "removing the host";
+    if (primary >= 0 && control_has_trouble(&reply->troubles, hosts->at[primary].name, CONTROL_TROUBLE_PROMOTING))
         return "promoting another auth server, once the old primary has stopped";
-    return NULL;
+    return nullptr;
 }
 
-static enum dfs_status await_removal(struct command *command, struct control_hosts *ret_hosts)
+static enum dfs_status await_removal(struct command *command, const char *name, bool is_quiet,
+                                     struct control_list_reply *after)
 {
     const dfs_time_ns until = dfs_time_add(dfs_real_mono(), REMOVAL_NS);
     const char *shown = "";
 
-    while (dfs_real_mono() < until) {
-        json_t *reply = NULL;
-        const enum dfs_status status = list_from_agent(command, ret_hosts, &reply);
-        const char *phase = status == DFS_OK ? removal_phase(ret_hosts, reply, command->cli->operands[0]) : NULL;
+    for (; dfs_real_mono() < until; (void)usleep(POLL_US)) {
+        const enum dfs_status status =
+            explain(command, control_ask_list(&command->agent, nullptr, after, &command->why));
+        const char *phase = removal_phase(after, name);
 
-        json_decref(reply);
-        if (phase == NULL)
+        if (status != DFS_OK || phase == nullptr)
             return status;
-        if (strcmp(phase, shown) != 0 && !command->cli->json)
+        if (strcmp(phase, shown) != 0 && !is_quiet)
             (void)fprintf(stderr, "%s...\n", phase);
         shown = phase;
-        (void)usleep(POLL_US);
     }
     dfs_why_set(&command->why, "still %s; the removal continues in the background. Check the logs of dfs-control",
                 shown);
     return DFS_TIMEOUT;
 }
 
-static json_t *secrets_known(const struct command *command)
+static enum dfs_status remove_host(struct command *command, const char *name, bool is_quiet,
+                                   struct control_remove_reply *reply, struct control_list_reply *after)
 {
+    enum dfs_status status = open_local(command);
+
+    if (status == DFS_OK && !control_has(command->directory, CONTROL_HOST_FILE))
+        status = refuse(command, DFS_NOT_FOUND, "no control host has joined this cluster");
+    if (status == DFS_OK)
+        status = explain(command, control_ask_remove(&command->agent, &(struct control_remove_request){.name = name},
+                                                     reply, &command->why));
+    if (reply->loses_accounts)
+        (void)fprintf(stderr, "dfs: warning: no running host has the latest account changes; repeat all recent "
+                              "removals, logouts and password changes\n");
+    if (status == DFS_OK && !reply->cancelled)
+        status = await_removal(command, name, is_quiet, after);
+    return cli_report("control remove", status, &command->why);
+}
+
+enum dfs_status control_remove_quietly(const char *directory, const char *name)
+{
+    CONTROL_SCOPED(remove_reply) reply = {};
+    CONTROL_SCOPED(list_reply) after = {};
+
+    (void)signal(SIGPIPE, SIG_IGN);
+    return remove_host(&(struct command){.directory = directory}, name, true, &reply, &after);
+}
+
+json_t *control_secrets_known(const struct control_local *local, bool was_witness)
+{
+    if (was_witness)
+        return json_pack("[s]", "its own key for etcd");
     json_t *known = json_pack("[s, s, s, s, s]", "the CA key", "etcd's CA key", "the root secret",
                               "the token signing keys", "the password hashes");
     struct dfs_data_secrets secrets;
 
-    if (dfs_data_secrets_read(command->local.meta.data_secrets, &secrets, NULL) != DFS_OK)
+    if (dfs_data_secrets_read(local->meta.data_secrets, &secrets, NULL) != DFS_OK)
         (void)json_array_append_new(known, json_string("the data secrets"));
     for (uint32_t i = 0; i < secrets.count; i++)
         (void)json_array_append_new(known, json_sprintf("data secret %u", secrets.list[i].number));
@@ -446,10 +417,10 @@ static json_t *secrets_known(const struct command *command)
 static void print_removal(const struct command *command, const struct control_hosts *hosts, bool was_witness)
 {
     const int primary = control_find_flag(hosts, DFS_HOST_PRIMARY);
-    json_t *known = was_witness ? json_pack("[s]", "its own key for etcd") : secrets_known(command);
+    json_auto_t *known = control_secrets_known(&command->local, was_witness);
 
     if (command->cli->json) {
-        cli_print_json(json_pack("{s:s, s:o}", "removed", command->cli->operands[0], "secrets", known));
+        cli_print_json(json_pack("{s:s, s:O}", "removed", command->cli->operands[0], "secrets", known));
         return;
     }
     (void)printf("%s was removed, and its identity is revoked. It knew:\n", command->cli->operands[0]);
@@ -459,38 +430,25 @@ static void print_removal(const struct command *command, const struct control_ho
     if (primary >= 0)
         (void)printf("The primary auth server is on %s.\n", hosts->at[primary].name);
     print_shortfall(hosts);
-    json_decref(known);
 }
 
 static enum dfs_status run_remove(struct cli *cli, struct command *command)
 {
     begin(cli, command);
-    const char *name = command->cli->operands[0];
-    struct control_hosts hosts = {0};
-    json_t *reply = NULL;
-    const enum dfs_status rc = check_names(command);
+    const char *name = cli->operands[0];
+    CONTROL_SCOPED(remove_reply) reply = {};
+    CONTROL_SCOPED(list_reply) after = {};
+    enum dfs_status status = check_names(command);
 
-    if (rc != DFS_OK)
-        return rc;
-    enum dfs_status status = open_local(command);
-
-    if (status == DFS_OK && !control_has(command->directory, CONTROL_HOST_FILE))
-        status = refuse(command, DFS_NOT_FOUND, "no control host has joined this cluster");
-    if (status == DFS_OK)
-        status = ask_agent(command, json_pack("{s:s, s:s}", "verb", "remove", "name", name), &reply);
-    const bool is_cancelled = json_is_true(json_object_get(reply, "cancelled"));
-
-    if (status == DFS_OK && json_is_true(json_object_get(reply, "loses_accounts")))
-        (void)fprintf(stderr, "dfs: warning: no running host has the latest account changes; repeat all recent "
-                              "removals, logouts and password changes\n");
-    if (is_cancelled && command->cli->json)
+    if (status != DFS_OK || (status = remove_host(command, name, cli->json, &reply, &after)) != DFS_OK)
+        return status;
+    if (!reply.cancelled)
+        print_removal(command, &after.list, reply.witness);
+    else if (cli->json)
         cli_print_json(json_pack("{s:s}", "cancelled", name));
-    else if (is_cancelled)
+    else
         (void)printf("%s had not joined yet. Its token is cancelled.\n", name);
-    else if (status == DFS_OK && (status = await_removal(command, &hosts)) == DFS_OK)
-        print_removal(command, &hosts, json_is_true(json_object_get(reply, "witness")));
-    json_decref(reply);
-    return status == DFS_OK ? DFS_OK : cli_fail("control remove", status, command->why.text);
+    return DFS_OK;
 }
 
 static enum dfs_status run_recover(struct cli *cli, struct command *command)
@@ -509,8 +467,9 @@ static enum dfs_status run_recover(struct cli *cli, struct command *command)
     }
     const enum dfs_status status = open_local(command);
 
-    return status == DFS_OK ? control_recover(command->cli, &command->local, &options)
-                            : cli_fail("control recover", status, command->why.text);
+    if (status != DFS_OK)
+        return cli_fail("control recover", status, command->why.text);
+    return control_recover(command->cli, &command->local, &options);
 }
 
 /* The command line ------------------------------------------------------------------------------------------------- */
@@ -531,37 +490,13 @@ static void close_lost(void *given)
     json_decref(((struct command *)given)->lost);
 }
 
-#define OPTION_WITNESS \
-    CLI_FLAG(command, given.witness, "witness", 0, "the new host runs only etcd, and receives no secrets")
-#define OPTION_CONFIG_DIR \
-    CLI_TEXT(command, given.config_dir, "config-dir", 0, "DIR", \
-             "this host's configuration directory; default: " SERVICE_CONFIG_DIR)
-
 static const struct cli_option token_options[] = {
     CLI_TEXT(command, given.expires, "expires", 0, "TIME", "the token's lifetime, at most 24h; default: " TOKEN_LIFE),
-    OPTION_WITNESS,
-    OPTION_CONFIG_DIR,
+    CONTROL_WITNESS(command, given.witness),
+    HOST_CONFIG_DIR(command, given.config_dir),
 };
 
-static const struct cli_option join_options[] = {
-    OPTION_WITNESS,
-    CLI_TEXT(command, given.token, "token", 0, "TOKEN", "the token, which dfs control token created on HOST"),
-    CLI_TEXT(command, given.token_file, "token-file", 0, "FILE", "read the token from FILE; default: standard input"),
-    CLI_TEXT(command, given.address, "address", 0, "HOST[:PORT]",
-             "where others reach this host; default: the address of its connection.\n"
-             "It uses the ports from PORT-3 to PORT+1 (default PORT: " DFS_PORT_AUTH ")"),
-    CLI_TEXT(command, given.data_dir, "data-dir", 0, "DIR",
-             "directory for the servers' data; default: " SERVICE_DATA_DIR),
-    OPTION_CONFIG_DIR,
-};
-
-static const struct cli_option list_options[] = {
-    OPTION_CONFIG_DIR,
-};
-
-static const struct cli_option remove_options[] = {
-    OPTION_CONFIG_DIR,
-};
+static const struct cli_option plain_options[] = {HOST_CONFIG_DIR(command, given.config_dir)};
 
 static const struct cli_option recover_options[] = {
     CLI_FLAG(command, given.yes, "yes", 0, "do not ask for confirmation"),
@@ -569,13 +504,11 @@ static const struct cli_option recover_options[] = {
              "continue even if this host's metadata or accounts are damaged or outdated"),
     CLI_READ(command, lost, json_t *, read_lost, "lost", 0, "NAME",
              "do not wait for this data server (name or ID); can be repeated"),
-    OPTION_CONFIG_DIR,
+    HOST_CONFIG_DIR(command, given.config_dir),
 };
 
 CLI_COMMAND_WITH(control_token, run_token, command, token_options, .required = {"argument NAME (of the new host)"},
                  .optional = DFS_METADATA_MAX - 2);
-CLI_COMMAND_WITH(control_join, run_join, command, join_options,
-                 .required = {"argument HOST (on which the token was created)"});
-CLI_COMMAND_WITH(control_list, run_list, command, list_options);
-CLI_COMMAND_WITH(control_remove, run_remove, command, remove_options, .required = {"argument NAME"});
+CLI_COMMAND_WITH(control_list, run_list, command, plain_options);
+CLI_COMMAND_WITH(control_remove, run_remove, command, plain_options, .required = {"argument NAME"});
 CLI_COMMAND_WITH(control_recover, run_recover, command, recover_options, .close = close_lost);

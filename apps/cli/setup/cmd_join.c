@@ -1,22 +1,18 @@
 /* dfs node join: makes a data server on this host, and admits it to a cluster. */
-#include "apps/cli/admin/servers.h"
-#include "apps/cli/cli.h"
 #include "apps/cli/setup/join_token.h"
 #include "apps/cli/setup/neighbors.h"
 #include "apps/cli/setup/node_join.h"
 #include "apps/common/control/host_token.h"
 #include "apps/common/own_address.h"
-#include "apps/common/os/json_file.h"
 #include "apps/common/setup/service.h"
 #include "apps/common/auth/ask_auth.h"
-#include "apps/common/control/local.h"
 #include "apps/common/daemon/data_dir.h"
 #include "apps/common/os/file.h"
+#include "apps/common/os/json_file.h"
 #include "apps/common/os/waiting.h"
 #include "core/auth/enroll.h"
 #include "core/base/assert.h"
 #include "core/base/mac.h"
-#include "core/base/mem.h"
 #include "net_real/ca_fetch.h"
 
 #include <stdio.h>
@@ -29,24 +25,10 @@
 
 #define PEM_FILE_BYTES_MAX (256 * 1024)
 
-/* The options; nullptr: not given. */
-struct given {
-    const char *token;
-    const char *disk;
-    bool replace;
-    const char *name;
-    bool fast;
-    const char *zone;
-    const char *host;
-    const char *address;
-    const char *port;
-    const char *metadata;
-    const char *config_dir;
-};
-
 struct join {
     const struct cli *cli;
-    struct given given;
+    struct node_join_options given;
+    const char *typed_token;
     const char *config_dir;
     char *disk;
     char *name;
@@ -55,10 +37,8 @@ struct join {
     char advertise[DFS_ADDRESS_TEXT_BYTES];
     unsigned port;
     struct join_token token;
-    struct dfs_id replaced;                 /* with --replace */
-    const char *server_name;                /* NULL: derived from the options */
-    const struct node_certifier *certifier; /* NULL: the auth server */
-    bool is_loopback;                       /* the address was not given, and only this host can reach it */
+    bool is_loopback;    /* the address was not given, and only this host can reach it */
+    const char *outcome; /* follows its name */
 };
 
 /* Address ---------------------------------------------------------------------------------------------------------- */
@@ -133,18 +113,22 @@ static enum dfs_status enroll(struct join *join, const struct dfs_cert *own, con
 /* Gets CA and certificate, and writes them. Certificate and key are in one file, so that they can be replaced at once. */
 static enum dfs_status get_certificate(struct join *join, struct dfs_why *ret_why)
 {
-    const struct node_certifier *certifier = join->certifier;
+    const struct node_certifier *certifier = &join->given.certifier;
     struct dfs_cert own = {NULL, NULL};
     char *ca = NULL;
     char *certificate = NULL;
     enum dfs_status status = dfs_cert_self_signed(join->name, &own);
-    char *public_key = status == DFS_OK ? dfs_cert_public_key(own.key) : NULL;
 
+    if (status != DFS_OK)
+        return status;
+    char *public_key = dfs_cert_public_key(own.key);
+
+    if (certifier->issue != nullptr)
+        status = certifier->issue(certifier->ctx, public_key, &certificate, ret_why);
+    else
+        status = enroll(join, &own, public_key, &ca, &certificate, ret_why);
     if (status == DFS_OK)
-        status = certifier != NULL ? certifier->issue(certifier->ctx, public_key, &certificate, ret_why)
-                                   : enroll(join, &own, public_key, &ca, &certificate, ret_why);
-    if (status == DFS_OK)
-        status = keep_ca(join, certifier != NULL ? certifier->ca : ca, ret_why);
+        status = keep_ca(join, cli_given_or(certifier->ca, ca), ret_why);
     if (status == DFS_OK) {
         struct dfs_conf_text both = {0};
 
@@ -161,77 +145,56 @@ static enum dfs_status get_certificate(struct join *join, struct dfs_why *ret_wh
     return status;
 }
 
-/* A server that is replaced on its own host keeps its configuration, except for what the options change. */
-static void keep_settings(const struct join *join, json_t *old, json_t *config)
+/* The first server of a host is called by the host's name, which is the default. nullptr stands for that. */
+static json_t *name_of(const struct join *join)
 {
-    const struct given *given = &join->given;
-    const bool has_port = given->port != nullptr;
-    const bool moves = has_port || given->address != nullptr;
-    const struct {
-        const char *key;
-        bool is_given;
-    } changes[] = {{"listen", moves},
-                   {"http", has_port},
-                   {"advertise", moves},
-                   {"metadata", given->metadata != nullptr},
-                   {"zone", given->zone != nullptr},
-                   {"fast", given->fast},
-                   {"host", given->host != nullptr},
-                   {"name", given->name != nullptr},
-                   {"data_dir", true},
-                   {"certificate", true},
-                   {"key", true}};
+    CONTROL_SCOPED(configs) others = neighbors_data_servers(join->config_dir);
+    char own[DFS_SERVER_NAME_BYTES_MAX / 2] = "";
 
-    for (size_t i = 0; i < sizeof changes / sizeof changes[0]; i++) {
-        if (!changes[i].is_given)
-            continue;
-        if (json_object_get(config, changes[i].key) == NULL)
-            (void)json_object_del(old, changes[i].key);
-        else
-            (void)json_object_set(old, changes[i].key, json_object_get(config, changes[i].key));
-    }
-    (void)json_object_clear(config);
-    (void)json_object_update(config, old);
+    if (join->given.server_name != nullptr || others.by_name.count == 0)
+        return json_string(join->given.server_name);
+    (void)gethostname(own, sizeof own - 1);
+    return json_sprintf("%s-%.*s", own, DFS_SERVER_NAME_BYTES_MAX / 2 - 1, join->name);
 }
 
-/* `old` is the server's present configuration, or NULL. */
+/* A server that is replaced on its own host keeps its `old` configuration, except for what the options change. jansson
+ * skips a value that is nullptr. */
 static enum dfs_status write_config(const struct join *join, json_t *old, struct dfs_why *ret_why)
 {
-    char listen[32];
-    char http[32];
-    json_t *others = neighbors_data_servers(join->config_dir);
-    const bool has_others = json_object_size(others) > 0;
-    json_t *config;
+    const struct node_join_options *given = &join->given;
+    const bool is_new = old == nullptr;
+    json_t *config = json_object();
 
-    json_decref(others);
-    (void)snprintf(listen, sizeof listen, "%s:%u",
-                   making_wildcard(join->advertise[0] != '\0' ? join->advertise : join->auth), join->port);
-    (void)snprintf(http, sizeof http, "127.0.0.1:%u", join->port + NEIGHBORS_HTTP_STEP);
-    /* Without "advertise", the server follows its host's address. */
-    config =
-        json_pack("{s:s, s:s, s:s*, s:s, s:s, s:s, s:s+, s:s+, s:s}", "listen", listen, "http", http, "advertise",
-                  join->given.address != NULL ? join->advertise : NULL, "auth", join->auth, "metadata", join->metadata,
-                  "ca", "ca.pem", "certificate", join->name, ".pem", "key", join->name, ".pem", "data_dir", join->disk);
-    /* The first server of a host is called by the host's name, which is the default. */
-    if (join->server_name != NULL) {
-        (void)json_object_set_new(config, "name", json_string(join->server_name));
-    } else if (has_others) {
-        char name[DFS_SERVER_NAME_BYTES_MAX + 1] = "";
-        char own[DFS_SERVER_NAME_BYTES_MAX / 2] = "";
+    (void)json_object_update(config, old);
+    if (is_new || given->port != nullptr || given->address != nullptr) {
+        const char *wildcard = making_wildcard(join->advertise[0] != '\0' ? join->advertise : join->auth);
 
-        (void)gethostname(own, sizeof own - 1);
-        (void)snprintf(name, sizeof name, "%s-%.*s", own, DFS_SERVER_NAME_BYTES_MAX / 2 - 1, join->name);
-        (void)json_object_set_new(config, "name", json_string(name));
+        (void)json_object_set_new(config, "listen", json_sprintf("%s:%u", wildcard, join->port));
+        (void)json_object_del(config, "advertise"); /* the server then follows its host's address */
     }
-    if (join->given.fast)
+    if (is_new || given->port != nullptr)
+        (void)json_object_set_new(config, "http", json_sprintf("127.0.0.1:%u", join->port + NEIGHBORS_HTTP_STEP));
+    if (given->address != nullptr)
+        (void)json_object_set_new(config, "advertise", json_string(join->advertise));
+    if (is_new)
+        (void)json_object_update_new(
+            config, json_pack("{s:s, s:s, s:s}", "auth", join->auth, "metadata", join->metadata, "ca", "ca.pem"));
+    else if (given->metadata != nullptr)
+        (void)json_object_set_new(config, "metadata", json_string(join->metadata));
+    if (json_object_update_new(config, json_pack("{s:s+, s:s+, s:s}", "certificate", join->name, ".pem", "key",
+                                                 join->name, ".pem", "data_dir", join->disk)) != 0) {
+        json_decref(config);
+        config = nullptr; /* a path is not UTF-8, which making_json reports */
+    }
+    if (is_new || given->file_name != nullptr) {
+        (void)json_object_del(config, "name");
+        (void)json_object_set_new(config, "name", name_of(join));
+    }
+    if (given->is_fast)
         (void)json_object_set_new(config, "fast", json_true());
-    if (join->given.zone != NULL)
-        (void)json_object_set_new(config, "zone", json_string(join->given.zone));
-    if (join->given.host != NULL)
-        (void)json_object_set_new(config, "host", json_string(join->given.host));
-    if (old != NULL)
-        keep_settings(join, old, config);
-    return making_json(join->config_dir, join->name, old != NULL ? ".json" : NODE_JOIN_UNFINISHED, config, ret_why);
+    (void)json_object_set_new(config, "zone", json_string(given->zone));
+    (void)json_object_set_new(config, "host", json_string(given->host));
+    return making_json(join->config_dir, join->name, is_new ? NODE_JOIN_UNFINISHED : ".json", config, ret_why);
 }
 
 /* Joining ---------------------------------------------------------------------------------------------------------- */
@@ -244,7 +207,14 @@ static char *file_of(const struct join *join, const char *suffix)
     return dfs_conf_text_take(&text);
 }
 
-static void say(const struct join *join, const char *what)
+static struct control_config load(const struct join *join, const char *suffix)
+{
+    DFS_OWNED char *file = file_of(join, suffix);
+
+    return control_read_config(dfs_json_file_load(file, nullptr));
+}
+
+static void say(const struct join *join)
 {
     if (join->cli->json)
         cli_print_json(json_pack("{s:s, s:s, s:s, s:s}", "name", join->name, "disk", join->disk, "address",
@@ -252,7 +222,7 @@ static void say(const struct join *join, const char *what)
     else
         (void)printf("%s %s. Start it:  systemctl enable --now dfs-data@%s\n"
                      "Without systemd:  dfs-data --config %s/%s.json\n",
-                     join->name, what, join->name, join->config_dir, join->name);
+                     join->name, join->outcome, join->name, join->config_dir, join->name);
     if (!join->cli->json && join->is_loopback)
         (void)printf("Only this host can reach it, at %s. For other hosts, set \"advertise\" in that file.\n",
                      join->advertise);
@@ -261,21 +231,19 @@ static void say(const struct join *join, const char *what)
 /* The disk has its store. */
 static enum dfs_status finish_config(const struct join *join)
 {
-    char *file = file_of(join, NODE_JOIN_UNFINISHED);
-    json_t *config = dfs_json_file_load(file, NULL);
+    DFS_OWNED char *file = file_of(join, NODE_JOIN_UNFINISHED);
+    CONTROL_SCOPED(config) config = load(join, NODE_JOIN_UNFINISHED);
     struct dfs_why why;
-    enum dfs_status status = DFS_OK;
 
-    if (config != NULL && strcmp(cli_text_of(config, "data_dir"), join->disk) == 0) {
-        status = service_become((const char *const[]){join->config_dir, NULL}, &why);
-        if (status == DFS_OK)
-            status = making_json(join->config_dir, join->name, ".json", json_incref(config), &why);
-        if (status == DFS_OK)
-            (void)unlink(file);
-    }
-    json_decref(config);
-    dfs_free(file);
-    return status == DFS_OK ? DFS_OK : cli_fail("JOIN", status, why.text);
+    if (strcmp(config.data_dir, join->disk) != 0)
+        return DFS_OK;
+    enum dfs_status status = service_become((const char *const[]){join->config_dir, NULL}, &why);
+
+    if (status == DFS_OK)
+        status = making_json(join->config_dir, join->name, ".json", json_incref(config.source), &why);
+    if (status == DFS_OK)
+        (void)unlink(file);
+    return cli_report("JOIN", status, &why);
 }
 
 /* dfs-data would wait for such a disk indefinitely. */
@@ -315,7 +283,7 @@ static bool configures_replaced(const struct join *join, const char *file)
     struct dfs_why why;
     const bool is_same =
         dfs_config_read(file, DFS_ROLE_DATA, config, &error) == DFS_OK &&
-        (dfs_config_identify(config, DFS_ROLE_DATA, &why) == DFS_OK ? dfs_id_equal(&config->node, &join->replaced)
+        (dfs_config_identify(config, DFS_ROLE_DATA, &why) == DFS_OK ? dfs_id_equal(&config->node, &join->given.replaced)
                                                                     : strcmp(config->data_dir, join->disk) == 0);
 
     dfs_free(config);
@@ -325,7 +293,7 @@ static bool configures_replaced(const struct join *join, const char *file)
 /* Checks that nothing of another server would be overwritten. */
 static enum dfs_status check_owners(const struct join *join, const char *config, bool has_store)
 {
-    const bool replaces = join->given.replace;
+    const bool replaces = join->given.replaces;
     const bool is_configured = dfs_file_exists(config);
     char id[DFS_ID_TEXT_BYTES] = "NAME";
     struct dfs_id owner;
@@ -338,7 +306,7 @@ static enum dfs_status check_owners(const struct join *join, const char *config,
                              config);
     if (has_owner)
         dfs_id_print(&owner, id);
-    if (has_store && (!replaces || (has_owner && !dfs_id_equal(&owner, &join->replaced))))
+    if (has_store && (!replaces || (has_owner && !dfs_id_equal(&owner, &join->given.replaced))))
         return cli_bad_usage(join->cli,
                              "%s already belongs to a data server%s; to adopt it with its blocks, use --replace with "
                              "a token from: dfs cluster token --replace %s. If that server was removed, use dfs join",
@@ -352,72 +320,72 @@ static bool replaces_last_replicas(const struct join *join)
 {
     const char *end = strrchr(join->token.name, '-');
 
-    return join->given.replace && end != NULL && strcmp(end, JOIN_TOKEN_LAST_REPLICAS) == 0;
+    return join->given.replaces && end != NULL && strcmp(end, JOIN_TOKEN_LAST_REPLICAS) == 0;
 }
 
-static enum dfs_status add(struct join *join, json_t *old, bool has_store)
+static enum dfs_status add(struct join *join, const struct control_config *old, bool has_store)
 {
     const char *const directories[] = {join->config_dir, join->disk, NULL};
     struct dfs_why why = {.text = ""};
-    enum dfs_status status = has_store ? service_adopt(join->disk, &why) : DFS_OK;
+    enum dfs_status status = DFS_OK;
 
+    if (has_store)
+        status = service_adopt(join->disk, &why);
     if (status == DFS_OK)
         status = service_become(directories, &why);
     if (status == DFS_OK && !has_store)
         status = check_writable(join->disk, &why);
-    if (old != NULL && join->given.port == NULL && join->given.address == NULL)
-        (void)snprintf(join->advertise, sizeof join->advertise, "%s", cli_text_of(old, "advertise"));
+    if (old->source != nullptr && join->given.port == NULL && join->given.address == NULL)
+        (void)snprintf(join->advertise, sizeof join->advertise, "%s", old->advertise);
     if (status == DFS_OK)
         status = get_certificate(join, &why);
     if (status == DFS_OK)
-        status = write_config(join, old, &why);
+        status = write_config(join, old->source, &why);
     if (status != DFS_OK)
         return cli_fail("JOIN", status, why.text);
-    const enum dfs_status rc = make_store(join, old == NULL);
+    const enum dfs_status rc = make_store(join, old->source == nullptr);
 
     if (rc == DFS_OK && !has_store && replaces_last_replicas(join))
         (void)fprintf(stderr, "dfs: warning: the old disk may hold the last replicas of some blocks; keep it until "
                               "dfs fsck finds no lost files, or adopt it by repeating this command with it\n");
-    if (rc == DFS_OK)
-        say(join, !join->given.replace ? "has been added to the cluster"
-                  : has_store          ? "has been adopted with its blocks"
-                                       : "has a new, empty disk");
+    if (!join->given.replaces)
+        join->outcome = "has been added to the cluster";
+    else if (has_store)
+        join->outcome = "has been adopted with its blocks";
+    else
+        join->outcome = "has a new, empty disk";
     return rc;
 }
 
 static enum dfs_status run(struct join *join)
 {
-    DFS_ASSERT(join->disk != NULL);
-    char *config = file_of(join, ".json");
-    char *marker = dfs_path_join(join->disk, "marker");
-    const bool has_store = dfs_file_exists(marker);
-    json_t *old = dfs_json_file_load(config, NULL);
-    enum dfs_status rc = has_store && old == NULL && !join->given.replace ? finish_config(join) : DFS_OK;
+    DFS_OWNED char *config = file_of(join, ".json");
+    CONTROL_SCOPED(config) old = load(join, ".json");
+    const bool has_store = control_has(join->disk, "marker");
+    const bool is_repeated = has_store && !join->given.replaces;
+    enum dfs_status status;
 
-    const bool is_complete = !join->given.replace && has_store && dfs_file_exists(config);
-
-    if (rc == DFS_OK && is_complete)
-        say(join, "is already a data server");
-    if (rc == DFS_OK && !is_complete)
-        rc = check_owners(join, config, has_store);
-    if (rc == DFS_OK && !is_complete)
-        rc = add(join, old, has_store);
-    json_decref(old);
-    dfs_free(marker);
-    dfs_free(config);
-    return rc;
+    if (is_repeated && old.source == nullptr && (status = finish_config(join)) != DFS_OK)
+        return status;
+    join->outcome = "is already a data server";
+    if (is_repeated && dfs_file_exists(config))
+        return DFS_OK;
+    status = check_owners(join, config, has_store);
+    if (status != DFS_OK)
+        return status;
+    return add(join, &old, has_store);
 }
 
-/* The port of the server that is replaced on its own host, or else a free one. */
-static unsigned default_port(const struct join *join)
+/* By default, the port of the server that is replaced on its own host, or else a free one. */
+static unsigned choose_port(const struct join *join)
 {
-    char *file = file_of(join, ".json");
-    json_t *old = join->given.replace ? dfs_json_file_load(file, NULL) : NULL;
-    const unsigned port = neighbors_port_of(old, "listen");
+    CONTROL_SCOPED(config) old = load(join, ".json");
 
-    json_decref(old);
-    dfs_free(file);
-    return port != 0 ? port : neighbors_data_port(join->config_dir);
+    if (join->given.port != nullptr)
+        return (unsigned)strtoul(join->given.port, nullptr, 10);
+    if (join->given.replaces && neighbors_port_of(old.listen) != 0)
+        return neighbors_port_of(old.listen);
+    return neighbors_data_port(join->config_dir);
 }
 
 bool node_join_name_is_free(const char *name)
@@ -430,27 +398,30 @@ static enum dfs_status take_token(struct join *join)
     const struct cli *cli = join->cli;
     struct dfs_why why;
 
-    if (join->given.token == NULL)
+    if (join->typed_token == NULL)
         return cli_bad_usage(
             cli, "missing option --token; create a join token on the auth server's host with: dfs cluster token");
     if (join->given.disk == NULL)
         return cli_bad_usage(cli, "missing option --disk (the directory in which to store blocks)");
-    if (join_token_parse(join->given.token, &join->token, &why) != DFS_OK)
+    if (join_token_parse(join->typed_token, &join->token, &why) != DFS_OK)
         return cli_bad_usage(cli, "--token: %s", why.text);
     if (strncmp(join->token.name, CONTROL_TOKEN_PREFIX, strlen(CONTROL_TOKEN_PREFIX)) == 0)
         return cli_bad_usage(
             cli, "--token: this token is for a control host; create one for data servers with: dfs cluster token");
     if (strncmp(join->token.name, HOST_TOKEN_PREFIX, strlen(HOST_TOKEN_PREFIX)) == 0)
         return cli_bad_usage(cli, "--token: this token is for a whole host; use it with dfs join");
-    if (dfs_auth_token_replaces(dfs_text_of(join->token.name), &join->replaced) != (join->given.replace))
-        return cli_bad_usage(cli, join->given.replace
-                                      ? "--replace requires a token for that server: dfs cluster token --replace NAME"
-                                      : "--token: this token replaces an existing data server; add --replace");
+    const bool token_replaces = dfs_auth_token_replaces(dfs_text_of(join->token.name), &join->given.replaced);
+
+    if (join->given.replaces && !token_replaces)
+        return cli_bad_usage(cli, "--replace requires a token for that server: dfs cluster token --replace NAME");
+    if (token_replaces && !join->given.replaces)
+        return cli_bad_usage(cli, "--token: this token replaces an existing data server; add --replace");
     return DFS_OK;
 }
 
-static enum dfs_status take(struct join *join, const char *cluster)
+static enum dfs_status take(struct join *join)
 {
+    const char *cluster = join->given.cluster;
     const struct cli *cli = join->cli;
     const char *metadata = join->given.metadata;
     struct dfs_address_list list;
@@ -463,12 +434,14 @@ static enum dfs_status take(struct join *join, const char *cluster)
         return cli_bad_usage(cli, "--metadata: %s", why.text);
     if (metadata != NULL)
         (void)snprintf(join->metadata, sizeof join->metadata, "%s", metadata);
+    join->config_dir = cli_given_or(join->given.config_dir, SERVICE_CONFIG_DIR);
     join->disk = dfs_path_absolute(join->given.disk);
-    join->name = dfs_path_base(join->given.name != NULL ? join->given.name : join->disk);
-    if (!node_join_name_is_free(join->name) || (join->given.name != NULL && strchr(join->given.name, '/') != NULL))
+    join->name = dfs_path_base(cli_given_or(join->given.file_name, join->disk));
+    if (!node_join_name_is_free(join->name) ||
+        (join->given.file_name != NULL && strchr(join->given.file_name, '/') != NULL))
         return cli_bad_usage(cli, "invalid data server name \"%s\"; use another --name",
                              dfs_quote_text(join->name).text);
-    join->port = join->given.port != NULL ? (unsigned)strtoul(join->given.port, NULL, 10) : default_port(join);
+    join->port = choose_port(join);
     if (join->port == 0 || join->port + NEIGHBORS_HTTP_STEP > UINT16_MAX)
         return cli_bad_usage(cli, "--port must be a number from 1 to %d", UINT16_MAX - NEIGHBORS_HTTP_STEP);
     if (join->given.address != NULL) {
@@ -479,47 +452,37 @@ static enum dfs_status take(struct join *join, const char *cluster)
     return DFS_OK;
 }
 
-static enum dfs_status take_and_run(struct join *join, const char *cluster)
+static void close_join(void *given)
 {
-    enum dfs_status rc = take(join, cluster);
+    struct join *join = given;
 
-    if (rc == DFS_OK)
-        rc = run(join);
     dfs_free(join->disk);
     dfs_free(join->name);
-    return rc;
+    dfs_wipe(&join->token, sizeof join->token);
 }
 
 enum dfs_status node_join(const struct cli *cli, const struct node_join_options *options)
 {
-    struct join join = {.cli = cli,
-                        .config_dir = options->config_dir,
-                        .server_name = options->server_name,
-                        .certifier = &options->certifier,
-                        .given = {.disk = options->disk,
-                                  .replace = options->replaced != nullptr,
-                                  .name = options->file_name,
-                                  .fast = options->is_fast,
-                                  .zone = options->zone,
-                                  .host = options->host,
-                                  .address = options->address}};
+    struct join join = {.cli = cli, .given = *options};
+    enum dfs_status status = take(&join);
 
-    if (options->replaced != NULL)
-        join.replaced = *options->replaced;
-    return take_and_run(&join, options->cluster);
+    if (status == DFS_OK)
+        status = run(&join);
+    close_join(&join);
+    return status;
 }
 
 /* The command line ------------------------------------------------------------------------------------------------- */
 
 static const struct cli_option option_list[] = {
-    CLI_TEXT(join, given.token, "token", 0, "TOKEN", "the join token, from dfs cluster init or dfs cluster token"),
+    CLI_TEXT(join, typed_token, "token", 0, "TOKEN", "the join token, from dfs cluster init or dfs cluster token"),
     CLI_TEXT(join, given.disk, "disk", 0, "DIR", "a directory on the disk, for the exclusive use of dfs-data"),
-    CLI_FLAG(join, given.replace, "replace", 0,
+    CLI_FLAG(join, given.replaces, "replace", 0,
              "become the server for which the token was created, by dfs cluster token --replace NAME;\n"
              "DIR is that server's disk with its blocks, or a new disk"),
-    CLI_TEXT(join, given.name, "name", 0, "NAME",
+    CLI_TEXT(join, given.file_name, "name", 0, "NAME",
              "name of the server and its configuration file; default: derived from the host name and DIR"),
-    CLI_FLAG(join, given.fast, "fast", 0,
+    CLI_FLAG(join, given.is_fast, "fast", 0,
              "keep this disk, usually an SSD, for the directories with the storage label fast"),
     CLI_TEXT(join, given.zone, "zone", 0, "ZONE", "failure domain, such as a rack"),
     CLI_TEXT(join, given.host, "host", 0, "NAME",
@@ -538,15 +501,18 @@ static const struct cli_option option_list[] = {
 static enum dfs_status run_join(struct cli *cli, struct join *join)
 {
     join->cli = cli;
-    join->config_dir = cli_given_or(join->given.config_dir, SERVICE_CONFIG_DIR);
-    join->server_name = join->given.name;
+    join->given.cluster = cli->operands[0];
+    join->given.server_name = join->given.file_name;
     enum dfs_status status = take_token(join);
 
     if (status == DFS_OK)
-        status = take_and_run(join, cli->operands[0]);
-    dfs_wipe(&join->token, sizeof join->token);
+        status = take(join);
+    if (status == DFS_OK)
+        status = run(join);
+    if (status == DFS_OK)
+        say(join);
     return status;
 }
 
-CLI_COMMAND_WITH(node_join, run_join, join, option_list,
+CLI_COMMAND_WITH(node_join, run_join, join, option_list, .close = close_join,
                  .required = {"argument HOST[:PORT][,...] (the auth server's host)"});

@@ -1,21 +1,20 @@
 #include "apps/cli/setup/control_join.h"
 
+#include "apps/cli/host/options.h"
 #include "apps/cli/setup/join_token.h"
 #include "apps/cli/setup/neighbors.h"
+#include "apps/cli/setup/server_files.h"
 #include "apps/common/control/host_token.h"
 #include "apps/common/control/moves.h"
 #include "apps/common/own_address.h"
-#include "apps/common/setup/service.h"
 #include "apps/common/auth/authority.h"
 #include "apps/common/control/call.h"
 #include "apps/common/control/etcd_program.h"
 #include "apps/common/daemon/orders.h"
 #include "apps/common/os/file.h"
-#include "apps/common/os/waiting.h"
-#include "core/base/mem.h"
+#include "apps/common/os/password.h"
 #include "net_real/ca_fetch.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -32,11 +31,10 @@ struct join {
     struct dfs_ca_fetched ca;
     struct control_etcd program;
     struct dfs_cert etcd;
-    json_t *reply;
-    struct control_hosts hosts;
+    struct control_join_reply reply;
     int index;
     struct control_local local;
-    bool is_former; /* it has a control host's files, but the cluster does not list it */
+    enum control_standing standing;
     struct dfs_why why;
 };
 
@@ -62,24 +60,18 @@ static enum dfs_status check_token(struct join *join)
     return join_token_check_cluster(&join->token, join->directory, &join->why);
 }
 
-static bool has_files(const char *directory)
+static bool has_store(const struct join *join, const char *name)
 {
-    DIR *open = opendir(directory);
-    const struct dirent *entry;
-    bool found = false;
+    bool has_files;
 
-    while (open != NULL && !found && (entry = readdir(open)) != NULL)
-        found = entry->d_name[0] != '.' && strcmp(entry->d_name, "lost+found") != 0;
-    if (open != NULL)
-        (void)closedir(open);
-    return found;
+    return server_store_examine(control_path(join->data_dir, name).text, &has_files, nullptr) == DFS_OK && has_files;
 }
 
 static enum dfs_status check_host(struct join *join)
 {
     if (control_find_etcd(&join->program, &join->why) != DFS_OK)
         return DFS_BAD_CONFIG;
-    if (control_has(join->directory, CONTROL_JOIN_FILE) || join->is_former)
+    if (control_has(join->directory, CONTROL_JOIN_FILE) || join->standing == CONTROL_FORMER)
         return DFS_OK;
     if (control_has(join->directory, "auth.json") || control_has(join->directory, "meta.json")) {
         dfs_why_set(&join->why, "%s already configures an auth or metadata server; run this command on a new host",
@@ -87,7 +79,7 @@ static enum dfs_status check_host(struct join *join)
         return DFS_EXISTS;
     }
     for (size_t i = 0; i < STORES; i++) {
-        if (has_files(control_path(join->data_dir, stores[i]).text)) {
+        if (has_store(join, stores[i])) {
             dfs_why_set(&join->why, "%s/%s is not empty; move its files elsewhere, or use another --data-dir",
                         join->data_dir, stores[i]);
             return DFS_EXISTS;
@@ -119,17 +111,18 @@ int control_bind_error(const struct dfs_addr *addr)
 
 static enum dfs_status check_ports(struct join *join)
 {
-    const int last = join->own.port + (join->options->is_witness ? -CONTROL_PORT_ETCD : 1);
     struct dfs_addr addr = join->own;
+    int last = addr.port + 1;
 
+    if (join->options->is_witness)
+        last = addr.port - CONTROL_PORT_ETCD;
     for (int port = addr.port - CONTROL_PORT_PEER; port <= last; port++) {
         addr.port = (uint16_t)port;
         const int error = control_bind_error(&addr);
-        char text[DFS_ADDRESS_TEXT_BYTES];
 
         if (error != 0) {
-            dfs_address_print(&addr, text);
-            dfs_why_set(&join->why, "this host cannot listen on %s: %s; %ssee --address", text, strerror(error),
+            dfs_why_set(&join->why, "this host cannot listen on %s: %s; %ssee --address",
+                        control_address_text(addr).text, strerror(error),
                         error == EADDRINUSE ? "if its dfs servers are running, stop them; otherwise " : "");
             return DFS_BAD_CONFIG;
         }
@@ -139,52 +132,35 @@ static enum dfs_status check_ports(struct join *join)
 
 static enum dfs_status find_cluster(struct join *join)
 {
-    char words[DFS_WORDS_BYTES_MAX] = "";
     enum dfs_status status = resolve(join->options->host, &join->agent, &join->why);
 
+    if (status == DFS_OK)
+        status = join_token_find_agent(&join->token, join->options->host, "the token was created there", &join->agent,
+                                       &join->ca, &join->why);
     if (status != DFS_OK)
         return status;
-    join->agent.port = (uint16_t)(join->agent.port - CONTROL_PORT_AGENT);
-    dfs_free(join->ca.certificate);
-    join->ca.certificate = NULL;
-    status = dfs_ca_fetch(&join->agent, join->token.fingerprint, &join->ca, words);
-    if (status == DFS_WRONG_CLUSTER)
-        dfs_why_set(&join->why, "%s belongs to another cluster than the token", join->options->host);
-    else if (status != DFS_OK)
-        dfs_why_set(&join->why, "%s: %s; check that the token was created there, and that port %u is open",
-                    join->options->host, words, join->agent.port);
-    if (status != DFS_OK)
-        return status;
+    if (join->options->address != nullptr)
+        return resolve(join->options->address, &join->own, &join->why);
     join->own = join->ca.self;
     join->own.port = (uint16_t)strtoul(DFS_PORT_AUTH, NULL, 10);
-    return join->options->address != NULL ? resolve(join->options->address, &join->own, &join->why) : DFS_OK;
+    return DFS_OK;
 }
 
 /* Redeeming the token ---------------------------------------------------------------------------------------------- */
 
-static enum dfs_status write_both(struct join *join, const char *name, const char *first, const char *second)
-{
-    struct dfs_conf_text text = {0};
-
-    dfs_conf_text_add(&text, "%s%s", first, second);
-    const enum dfs_status status = control_write_text(join->directory, name, text.bytes, &join->why);
-
-    dfs_wipe(text.bytes, text.count);
-    dfs_conf_text_close(&text);
-    return status;
-}
-
 static enum dfs_status create_identity(struct join *join)
 {
-    struct dfs_cert cert = {0};
+    [[gnu::cleanup(dfs_cert_close)]] struct dfs_cert cert = {};
+    struct dfs_conf_text both = {};
     enum dfs_status status =
         dfs_directory_make(control_path(join->directory, CONTROL_DIRECTORY).text, 0700, &join->why);
 
-    if (status == DFS_OK)
-        status = dfs_cert_self_signed("dfs control host", &cert);
-    if (status == DFS_OK)
-        status = write_both(join, CONTROL_JOIN_FILE, cert.certificate, cert.key);
-    dfs_cert_close(&cert);
+    if (status != DFS_OK || (status = dfs_cert_self_signed("dfs control host", &cert)) != DFS_OK)
+        return status;
+    dfs_conf_text_add(&both, "%s%s", cert.certificate, cert.key);
+    status = control_write_text(join->directory, CONTROL_JOIN_FILE, both.bytes, &join->why);
+    dfs_wipe(both.bytes, both.count);
+    dfs_conf_text_close(&both);
     return status;
 }
 
@@ -197,34 +173,30 @@ static enum dfs_status ask(struct join *join)
                                         .to = join->agent,
                                         .timeout_ns = CONTROL_COMMAND_NS,
                                         .token = join->token.name,
-                                        .secret = join->token.secret};
-    char *public_key = dfs_cert_public_key(join->etcd.key);
-    json_t *request =
-        json_pack("{s:s, s:b, s:o, s:o, s:s, s:s}", "verb", "join", "witness", join->options->is_witness, "address",
-                  control_address_json("", join->own), "reached", control_address_json("", join->agent), "public_key",
-                  public_key, "etcd", join->program.release.text);
-    struct dfs_waiting *waiting =
-        dfs_waiting_start("dfs: control: waiting for dfs-control on the host that made the token");
-    const dfs_time_ns began = dfs_real_mono();
-    enum dfs_status status;
+                                        .secret = join->token.secret,
+                                        .patience = CONTROL_THROUGH_FAILOVER,
+                                        .waiting =
+                                            "dfs: control: waiting for dfs-control on the host that made the token"};
+    const struct control_address_text own = control_address_text(join->own);
+    const struct control_address_text reached = control_address_text(join->agent);
+    DFS_OWNED char *public_key = dfs_cert_public_key(join->etcd.key);
+    const struct control_join_request request = {.witness = join->options->is_witness,
+                                                 .address = own.text,
+                                                 .reached = reached.text,
+                                                 .public_key = public_key,
+                                                 .etcd = join->program.release.text};
 
-    do
-        status = control_ask(&route, json_incref(request), &join->reply, &join->why);
-    while (control_pause_for_retry(status, began));
-    dfs_waiting_stop(waiting);
-    json_decref(request);
-    dfs_free(public_key);
-    return status;
+    return control_ask_join(&route, &request, &join->reply, &join->why);
 }
 
 /* The identity is stored first: the token is bound to it, so a repeated join needs the same one. */
 static enum dfs_status redeem(struct join *join)
 {
     const bool is_first_try = !control_has(join->directory, CONTROL_JOIN_FILE);
-    enum dfs_status status = is_first_try ? create_identity(join) : DFS_OK;
+    enum dfs_status status = dfs_cert_self_signed("etcd", &join->etcd);
 
-    if (status == DFS_OK)
-        status = dfs_cert_self_signed("etcd", &join->etcd);
+    if (status == DFS_OK && is_first_try)
+        status = create_identity(join);
     if (status == DFS_OK)
         status = ask(join);
     /* The identity belongs to a removed host. */
@@ -236,10 +208,8 @@ static enum dfs_status redeem(struct join *join)
     }
     if (status != DFS_OK)
         return status;
-    if (control_hosts_from_json(json_object_get(join->reply, "list"), &join->hosts) &&
-        (join->index = control_find_name(&join->hosts, control_text(join->reply, "name"))) >= 0 &&
-        control_find_flag(&join->hosts, DFS_HOST_PRIMARY) >= 0 &&
-        dfs_id_parse(control_text(join->reply, "cluster"), &join->local.auth.cluster))
+    join->index = control_find_name(&join->reply.list, join->reply.name);
+    if (join->index >= 0 && control_find_flag(&join->reply.list, DFS_HOST_PRIMARY) >= 0)
         return DFS_OK;
     dfs_why_set(&join->why, "invalid response from %s; install the same version of dfs on both hosts",
                 join->options->host);
@@ -267,119 +237,99 @@ static enum dfs_status clear_removed_host(struct join *join)
 
     (void)host_token_revoke_all(join->directory);
     for (size_t i = 0; i < STORES && status == DFS_OK; i++)
-        if (has_files(control_path(join->data_dir, stores[i]).text))
+        if (has_store(join, stores[i]))
             status = control_set_aside(control_path(join->data_dir, stores[i]).text, &join->why);
     for (size_t i = 0; i < sizeof files / sizeof files[0] && status == DFS_OK; i++)
         control_remove(join->directory, files[i]);
     return status;
 }
 
-static enum dfs_status write_certificate(struct join *join, enum dfs_role role)
+/* The other host's settings, with this host's addresses and files. */
+static enum dfs_status write_server(struct join *join, const struct server_issuer *issuer, enum dfs_role role,
+                                    struct dfs_id node, const char *model_text)
 {
-    const struct control_host *host = &join->hosts.at[join->index];
-    const bool is_auth = role == DFS_ROLE_AUTH;
+    const struct control_hosts *hosts = &join->reply.list;
+    const struct server_place place = {.is_ipv6 = !dfs_address_is_ipv4(&join->own),
+                                       .auth_port = join->own.port,
+                                       .data_dir = join->data_dir,
+                                       .neighbors = join->directory};
+    CONTROL_SCOPED(config) model = control_read_config(json_loads(model_text, 0, nullptr));
+    const enum dfs_status status = server_certify(issuer, role, node, join->directory, &join->why);
+
+    if (status != DFS_OK)
+        return status;
+    if (model.source == nullptr) {
+        dfs_why_set(&join->why, "%s.json on %s is not valid JSON; correct it, and run this command again",
+                    dfs_role_name(role), join->options->host);
+        return DFS_BAD_CONFIG;
+    }
+    json_t *config = server_config(&model, role, &place);
+
+    if (role == DFS_ROLE_AUTH) {
+        (void)json_object_set_new(config, "follow",
+                                  control_address_json("", hosts->at[control_find_flag(hosts, DFS_HOST_PRIMARY)].auth));
+        return control_write_json(join->directory, "auth.json", config, &join->why);
+    }
+    (void)json_object_set_new(config, "auth", control_auth_servers(hosts));
+    control_use_etcd(config, hosts, join->index);
+    return control_write_json(join->directory, "meta.json", config, &join->why);
+}
+
+static enum dfs_status write_servers(struct join *join)
+{
+    const struct control_host *host = &join->reply.list.at[join->index];
     struct dfs_daemon_config *auth = &join->local.auth;
-    struct dfs_cert ca = {0};
-    struct dfs_cert pair = {0};
-    char *public_key = NULL;
-    char *certificate = NULL;
+    [[gnu::cleanup(dfs_cert_close)]] struct dfs_cert ca = {};
+    const struct server_issuer issuer = {.ca = &ca, .chain = join->reply.ca, .cluster = join->reply.cluster};
 
     (void)snprintf(auth->ca, sizeof auth->ca, "%s/ca.pem", join->directory);
     (void)snprintf(auth->ca_key, sizeof auth->ca_key, "%s/ca.key", join->directory);
     enum dfs_status status = dfs_authority_read(auth, &ca, &join->why);
 
-    if (status == DFS_OK && (status = dfs_cert_self_signed("dfs", &pair)) == DFS_OK) {
-        public_key = dfs_cert_public_key(pair.key);
-        status = dfs_ca_sign(&ca, public_key, role, &auth->cluster, is_auth ? &host->auth_node : &host->meta_node,
-                             dfs_authority_lifetime_s(NULL), &certificate);
-        if (status != DFS_OK)
-            dfs_why_set(&join->why, "cannot sign with the cluster's CA: %s", dfs_ca_reason());
-    }
     if (status == DFS_OK)
-        status = control_write_text(join->directory, is_auth ? "auth.key" : "meta.key", pair.key, &join->why);
-    /* Auth shows the CA to hosts that know only its fingerprint. */
+        status = write_server(join, &issuer, DFS_ROLE_AUTH, host->auth_node, join->reply.auth_config);
     if (status == DFS_OK)
-        status = write_both(join, is_auth ? "auth.pem" : "meta.pem", certificate,
-                            is_auth ? control_text(join->reply, "ca.pem") : "");
-    dfs_free(certificate);
-    dfs_free(public_key);
-    dfs_cert_close(&pair);
-    dfs_cert_close(&ca);
+        status = write_server(join, &issuer, DFS_ROLE_META, host->meta_node, join->reply.meta_config);
     return status;
-}
-
-/* The other host's settings, with this host's addresses and files. */
-static enum dfs_status write_server(struct join *join, enum dfs_role role)
-{
-    const struct control_hosts *hosts = &join->hosts;
-    const char *name = dfs_role_name(role);
-    const char *file = role == DFS_ROLE_AUTH ? "auth.json" : "meta.json";
-    const int port = join->own.port + (role == DFS_ROLE_META);
-    const enum dfs_status status = write_certificate(join, role);
-
-    if (status != DFS_OK)
-        return status;
-    json_t *config = json_loads(control_text(join->reply, file), 0, NULL);
-
-    if (config == NULL) {
-        dfs_why_set(&join->why, "%s on %s is not valid JSON; correct it, and run this command again", file,
-                    join->options->host);
-        return DFS_BAD_CONFIG;
-    }
-    const bool is_http_open = strncmp(control_text(config, "http"), "0.0.0.0:", 8) == 0;
-
-    (void)json_object_del(config, "node");
-    (void)json_object_del(config, "name");
-    (void)json_object_del(config, "data_secrets");
-    (void)json_object_update_new(
-        config, json_pack("{s:o, s:o, s:s, s:s+, s:s+, s:s}", "listen",
-                          json_sprintf("%s:%d", dfs_address_is_ipv4(&join->own) ? "0.0.0.0" : "[::]", port), "http",
-                          json_sprintf("%s:%u", is_http_open ? "0.0.0.0" : "127.0.0.1",
-                                       neighbors_http_port(join->directory, (unsigned)port + NEIGHBORS_HTTP_STEP)),
-                          "ca", "ca.pem", "certificate", name, ".pem", "key", name, ".key", "data_dir",
-                          control_path(join->data_dir, name).text));
-    if (role == DFS_ROLE_AUTH) {
-        (void)json_object_update_new(
-            config, json_pack("{s:s, s:s, s:o}", "ca_key", "ca.key", "control",
-                              control_path(join->data_dir, "auth.control").text, "follow",
-                              control_address_json("", hosts->at[control_find_flag(hosts, DFS_HOST_PRIMARY)].auth)));
-    } else {
-        (void)json_object_update_new(
-            config, json_pack("{s:s, s:o}", "root_secret", "root.secret", "auth", control_auth_servers(hosts)));
-        control_use_etcd(config, hosts, join->index);
-    }
-    return control_write_json(join->directory, file, config, &join->why);
 }
 
 /* CONTROL_HOST_FILE comes last, and marks the join as complete. */
 static enum dfs_status write_files(struct join *join)
 {
-    static const char *const copies[] = {"ca.pem", CONTROL_ETCD_CA, CONTROL_ETCD_CA_KEY,
-                                         "ca.key", "root.secret",   "data.secrets"};
+    const struct control_join_reply *reply = &join->reply;
+    const struct control_text_entry files[] = {
+        {"ca.pem", reply->ca},
+        {CONTROL_ETCD_CA, reply->etcd_ca},
+        {CONTROL_ETCD_CA_KEY, reply->etcd_ca_key},
+        {"ca.key", reply->ca_key},
+        {"root.secret", reply->root_secret},
+        {"data.secrets", reply->data_secrets},
+        {CONTROL_ETCD_KEY, join->etcd.key},
+        {CONTROL_ETCD_CERTIFICATE, reply->certificate},
+    };
     struct control_local *local = &join->local;
-    enum dfs_status status = join->is_former ? clear_removed_host(join) : DFS_OK;
+    enum dfs_status status = DFS_OK;
 
+    if (join->standing == CONTROL_FORMER)
+        status = clear_removed_host(join);
     local->directory = join->directory;
     local->etcd_dir = control_path(join->data_dir, "etcd");
     local->is_witness = join->options->is_witness;
-    memcpy(local->name, join->hosts.at[join->index].name, sizeof local->name);
-    for (size_t i = 0; i < sizeof copies / sizeof copies[0] && status == DFS_OK; i++)
-        if (json_object_get(join->reply, copies[i]) != NULL)
-            status = control_write_text(join->directory, copies[i], control_text(join->reply, copies[i]), &join->why);
-    if (status == DFS_OK)
-        status = control_write_text(join->directory, CONTROL_ETCD_KEY, join->etcd.key, &join->why);
-    if (status == DFS_OK)
-        status = control_write_text(join->directory, CONTROL_ETCD_CERTIFICATE, control_text(join->reply, "certificate"),
-                                    &join->why);
+    memcpy(local->name, reply->list.at[join->index].name, sizeof local->name);
+    for (size_t i = 0; i < sizeof files / sizeof files[0] && status == DFS_OK; i++)
+        if (files[i].value[0] != '\0')
+            status = control_write_text(join->directory, files[i].key, files[i].value, &join->why);
     if (status == DFS_OK && !local->is_witness)
-        status = write_server(join, DFS_ROLE_AUTH);
-    if (status == DFS_OK && !local->is_witness)
-        status = write_server(join, DFS_ROLE_META);
+        status = write_servers(join);
     if (status == DFS_OK)
         status =
-            control_write_json(join->directory, CONTROL_HOSTS_FILE, control_hosts_to_json(&join->hosts), &join->why);
-    return status == DFS_OK ? control_local_write(local, &join->why) : status;
+            control_write_json(join->directory, CONTROL_HOSTS_FILE, control_hosts_to_json(&reply->list), &join->why);
+    if (status == DFS_OK)
+        status = control_local_write(local, &join->why);
+    return status;
 }
+
+/* The whole join --------------------------------------------------------------------------------------------------- */
 
 static enum dfs_status check(struct join *join)
 {
@@ -387,133 +337,172 @@ static enum dfs_status check(struct join *join)
 
     if (status == DFS_OK)
         status = find_cluster(join);
-    return status == DFS_OK ? check_ports(join) : status;
+    if (status == DFS_OK)
+        status = check_ports(join);
+    return status;
+}
+
+/* A host may have been removed while it was down, or be unknown to a cluster that was restored. */
+static enum dfs_status find_standing(struct join *join)
+{
+    if (control_has(join->directory, CONTROL_REMOVED_FILE))
+        join->standing = CONTROL_FORMER;
+    if (join->standing == CONTROL_FORMER || !control_has(join->directory, CONTROL_HOST_FILE))
+        return DFS_OK;
+    enum dfs_status status = control_local_read(join->directory, &join->local, &join->why);
+
+    if (status != DFS_OK || (status = find_cluster(join)) != DFS_OK)
+        return status;
+    struct control_route route = control_route_to(&join->local, NULL);
+
+    route.to = join->agent;
+    join->standing = CONTROL_MEMBER;
+    /* A cluster's only control host is in no list, and this request succeeds only if it has called itself. */
+    if (!join->local.is_witness && control_ask_list(&route, nullptr, nullptr, &join->why) == DFS_OK)
+        return DFS_OK;
+    route.node = nullptr;
+    route.patience = CONTROL_THROUGH_FAILOVER;
+    status = control_ask_member(&route, nullptr, nullptr, &join->why);
+    if (status != DFS_FENCED && status != DFS_DENIED)
+        return status;
+    join->standing = CONTROL_FORMER;
+    return DFS_OK;
 }
 
 static enum dfs_status run(struct join *join)
 {
     const char *const directories[] = {join->directory, join->data_dir, NULL};
-    enum dfs_status status = check(join);
+    enum dfs_status status = check_token(join);
 
+    if (status == DFS_OK)
+        status = find_standing(join);
+    if (status != DFS_OK || join->standing == CONTROL_MEMBER)
+        return cli_report("JOIN", status, &join->why);
+    status = check(join);
     if (status == DFS_OK)
         status = service_become(directories, &join->why);
     if (status == DFS_OK)
         status = redeem(join);
-    return status == DFS_OK ? write_files(join) : status;
-}
-
-static void print_result(const struct cli *cli, const struct control_local *local, bool was_joined)
-{
-    if (cli->json) {
-        cli_print_json(json_pack("{s:s, s:b}", "name", local->name, "witness", local->is_witness));
-        return;
-    }
-    (void)printf("This host is %s the %s %s.\n"
-                 "Start it:         systemctl enable --now %s\n"
-                 "Without systemd:  dfs-control --config-dir %s\n",
-                 was_joined ? "already" : "now", local->is_witness ? "witness" : "control host", local->name,
-                 local->is_witness ? "dfs-control" : "dfs-auth dfs-meta", local->directory);
-    if (!local->is_witness)
-        (void)printf("                  dfs-auth --config %s/auth.json\n"
-                     "                  dfs-meta --config %s/meta.json\n",
-                     local->directory, local->directory);
-}
-
-/* A host may have been removed while it was down, or be unknown to a cluster that was restored. */
-static enum dfs_status ask_standing(struct join *join, enum control_standing *ret_standing)
-{
-    const dfs_time_ns began = dfs_real_mono();
-    enum dfs_status status = control_local_read(join->directory, &join->local, &join->why);
-    json_t *reply = NULL;
-
     if (status == DFS_OK)
-        status = find_cluster(join);
-    if (status != DFS_OK)
-        return status;
-    struct control_route route = control_route_to(&join->local, NULL);
-
-    /* A cluster's only control host is in no list, and this request succeeds only if it has called itself. */
-    route.to = join->agent;
-    status = join->local.is_witness ? DFS_UNREACHABLE
-                                    : control_ask(&route, json_pack("{s:s}", "verb", "list"), &reply, &join->why);
-    route.node = NULL;
-    while (status != DFS_OK) {
-        status = control_ask(&route, json_pack("{s:s}", "verb", "member"), &reply, &join->why);
-        if (!control_pause_for_retry(status, began))
-            break;
-    }
-    json_decref(reply);
-    *ret_standing = status == DFS_OK ? CONTROL_MEMBER : CONTROL_FORMER;
-    return status == DFS_FENCED || status == DFS_DENIED ? DFS_OK : status;
+        status = write_files(join);
+    return cli_report("JOIN", status, &join->why);
 }
 
-static enum dfs_status find_standing(struct join *join, enum control_standing *ret_standing)
+static struct join join_of(const struct control_join_options *options)
 {
-    enum dfs_status status = DFS_OK;
-
-    *ret_standing = CONTROL_STRANGER;
-    if (control_has(join->directory, CONTROL_REMOVED_FILE))
-        *ret_standing = CONTROL_FORMER;
-    else if (control_has(join->directory, CONTROL_HOST_FILE))
-        status = ask_standing(join, ret_standing);
-    join->is_former = *ret_standing == CONTROL_FORMER;
-    return status;
+    return (struct join){.options = options,
+                         .directory = options->config_dir,
+                         .data_dir = dfs_path_absolute(cli_given_or(options->data_dir, SERVICE_DATA_DIR))};
 }
 
-static struct join *join_new(const struct control_join_options *options)
+static void join_close(struct join *join)
 {
-    struct join *join = dfs_alloc_zero(sizeof *join);
-
-    join->options = options;
-    join->directory = options->config_dir;
-    join->data_dir = dfs_path_absolute(options->data_dir);
-    return join;
-}
-
-/* Returns `status`. */
-static enum dfs_status join_free(struct join *join, enum dfs_status status, struct dfs_why *ret_why)
-{
-    *ret_why = join->why;
-    json_decref(join->reply);
+    control_close_join_reply(&join->reply);
     dfs_cert_close(&join->etcd);
     dfs_free(join->ca.certificate);
     dfs_free(join->data_dir);
     dfs_wipe(&join->token, sizeof join->token);
-    dfs_free(join);
-    return status;
 }
 
 enum dfs_status control_join_standing(const struct control_join_options *options, enum control_standing *ret_standing,
                                       struct dfs_why *ret_why)
 {
-    struct join *join = join_new(options);
-    const enum dfs_status status = join_token_parse(options->token, &join->token, &join->why);
+    [[gnu::cleanup(join_close)]] struct join join = join_of(options);
+    enum dfs_status status = join_token_parse(options->token, &join.token, &join.why);
 
-    return join_free(join, status == DFS_OK ? find_standing(join, ret_standing) : status, ret_why);
+    if (status == DFS_OK)
+        status = find_standing(&join);
+    *ret_standing = join.standing;
+    *ret_why = join.why;
+    return status;
 }
 
 enum dfs_status control_join_check(const struct control_join_options *options, enum control_standing standing,
                                    struct dfs_why *ret_why)
 {
-    struct join *join = join_new(options);
-    const enum dfs_status status = join_token_parse(options->token, &join->token, &join->why);
+    [[gnu::cleanup(join_close)]] struct join join = join_of(options);
+    enum dfs_status status = join_token_parse(options->token, &join.token, &join.why);
 
-    join->is_former = standing == CONTROL_FORMER;
-    return join_free(join, status == DFS_OK ? check(join) : status, ret_why);
+    join.standing = standing;
+    if (status == DFS_OK)
+        status = check(&join);
+    *ret_why = join.why;
+    return status;
 }
 
-enum dfs_status control_join(const struct cli *cli, const struct control_join_options *options)
+enum dfs_status control_join(const struct control_join_options *options)
 {
-    struct join *join = join_new(options);
-    enum control_standing standing = CONTROL_STRANGER;
-    struct dfs_why why;
-    enum dfs_status status = check_token(join);
+    [[gnu::cleanup(join_close)]] struct join join = join_of(options);
 
-    if (status == DFS_OK)
-        status = find_standing(join, &standing);
-    if (status == DFS_OK && standing != CONTROL_MEMBER)
-        status = run(join);
-    if (status == DFS_OK)
-        print_result(cli, &join->local, standing == CONTROL_MEMBER);
-    return join_free(join, status, &why) == DFS_OK ? DFS_OK : cli_fail("JOIN", status, why.text);
+    return run(&join);
 }
+
+/* dfs control join ------------------------------------------------------------------------------------------------- */
+
+struct given {
+    struct control_join_options options;
+    const char *token_file;
+};
+
+static const struct cli_option option_list[] = {
+    CONTROL_WITNESS(given, options.is_witness),
+    CLI_TEXT(given, options.token, "token", 0, "TOKEN", "the token, which dfs control token created on HOST"),
+    CLI_TEXT(given, token_file, "token-file", 0, "FILE", "read the token from FILE; default: standard input"),
+    CLI_TEXT(given, options.address, "address", 0, "HOST[:PORT]",
+             "where others reach this host; default: the address of its connection.\n"
+             "It uses the ports from PORT-3 to PORT+1 (default PORT: " DFS_PORT_AUTH ")"),
+    CLI_TEXT(given, options.data_dir, "data-dir", 0, "DIR",
+             "directory for the servers' data; default: " SERVICE_DATA_DIR),
+    HOST_CONFIG_DIR(given, options.config_dir),
+};
+
+static void print_result(const struct cli *cli, const struct join *join)
+{
+    const struct control_local *local = &join->local;
+    const char *since = join->standing == CONTROL_MEMBER ? "already" : "now";
+
+    if (cli->json)
+        cli_print_json(json_pack("{s:s, s:b}", "name", local->name, "witness", local->is_witness));
+    else if (local->is_witness)
+        (void)printf("This host is %s the witness %s.\n"
+                     "Start it:         systemctl enable --now dfs-control\n"
+                     "Without systemd:  dfs-control --config-dir %s\n",
+                     since, local->name, local->directory);
+    else
+        (void)printf("This host is %s the control host %s.\n"
+                     "Start it:         systemctl enable --now dfs-auth dfs-meta\n"
+                     "Without systemd:  dfs-control --config-dir %s\n"
+                     "                  dfs-auth --config %s/auth.json\n"
+                     "                  dfs-meta --config %s/meta.json\n",
+                     since, local->name, local->directory, local->directory, local->directory);
+}
+
+static enum dfs_status run_join(struct cli *cli, struct given *given)
+{
+    struct control_join_options *options = &given->options;
+    char line[DFS_PASSWORD_BYTES_MAX + 1] = "";
+    struct dfs_why why;
+
+    (void)signal(SIGPIPE, SIG_IGN);
+    if (options->token != nullptr && given->token_file != nullptr)
+        return cli_bad_usage(cli, "--token and --token-file cannot be combined");
+    if (options->token == nullptr && dfs_password_read(given->token_file, "token: ", false, line, &why) != DFS_OK) {
+        if (given->token_file != nullptr)
+            return cli_bad_usage(cli, "--token-file: %s", why.text);
+        return cli_bad_usage(cli, "missing token; use --token or --token-file");
+    }
+    /* A line from dfs control token begins with the host's name. */
+    options->token = cli_given_or(options->token, strrchr(line, ' ') != nullptr ? strrchr(line, ' ') + 1 : line);
+    options->host = cli->operands[0];
+    options->config_dir = cli_given_or(options->config_dir, SERVICE_CONFIG_DIR);
+    [[gnu::cleanup(join_close)]] struct join join = join_of(options);
+    const enum dfs_status status = run(&join);
+
+    dfs_wipe(line, sizeof line);
+    if (status == DFS_OK)
+        print_result(cli, &join);
+    return status;
+}
+
+CLI_COMMAND_WITH(control_join, run_join, given, option_list,
+                 .required = {"argument HOST (on which the token was created)"});

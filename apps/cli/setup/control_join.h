@@ -9,11 +9,15 @@ struct control_join_options {
     const char *token;
     const char *address; /* NULL: the local address of the connection */
     const char *config_dir;
-    const char *data_dir;
+    const char *data_dir; /* nullptr: the default */
     bool is_witness;
 };
 
-enum dfs_status control_join(const struct cli *cli, const struct control_join_options *options);
+#define CONTROL_WITNESS(owner, field) \
+    CLI_FLAG(owner, field, "witness", 0, "the new host runs only etcd, and receives no secrets")
+
+/* Prints only failures. Root becomes the services' user. */
+enum dfs_status control_join(const struct control_join_options *options);
 
 /* FORMER: it has the files of a control host, but the cluster does not list it. */
 enum control_standing { CONTROL_STRANGER, CONTROL_MEMBER, CONTROL_FORMER };

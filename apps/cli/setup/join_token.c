@@ -1,6 +1,6 @@
 #include "apps/cli/setup/join_token.h"
 
-#include "apps/common/daemon/config.h"
+#include "apps/common/control/call.h"
 #include "apps/common/os/file.h"
 #include "core/auth/enroll.h"
 #include "core/auth/token.h"
@@ -12,7 +12,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
+#define RETRY_US 500000
 #define PEM_FILE_BYTES_MAX (256 * 1024)
 #define PEM_BEGIN "-----BEGIN CERTIFICATE-----"
 
@@ -170,5 +172,30 @@ enum dfs_status cluster_ca(const char *servers, const uint8_t fingerprint[DFS_FI
         if (status == DFS_OK && (status = dfs_ca_fetch(&addr, fingerprint, ret_ca, words)) != DFS_OK)
             dfs_why_set(ret_why, "auth server %.100s: %s", list.at[i], words);
     }
+    return status;
+}
+
+enum dfs_status join_token_find_agent(const struct join_token *token, const char *host, const char *advice,
+                                      struct dfs_addr *ret_agent, struct dfs_ca_fetched *ca, struct dfs_why *ret_why)
+{
+    const dfs_time_ns began = dfs_real_mono();
+    char words[DFS_WORDS_BYTES_MAX] = "";
+    char text[DFS_ADDRESS_TEXT_BYTES];
+    enum dfs_status status = cluster_address(host, 0, text, ret_why);
+
+    if (status != DFS_OK || (status = dfs_address_resolve(text, ret_agent, ret_why)) != DFS_OK)
+        return status;
+    ret_agent->port = (uint16_t)(ret_agent->port - CONTROL_PORT_AGENT);
+    dfs_free(ca->certificate);
+    ca->certificate = nullptr;
+    /* An agent that was idle starts to listen just after its first token was created. */
+    while ((status = dfs_ca_fetch(ret_agent, token->fingerprint, ca, words)) == DFS_UNREACHABLE &&
+           dfs_real_mono() - began < CONTROL_CALL_NS)
+        (void)usleep(RETRY_US);
+    if (status == DFS_WRONG_CLUSTER)
+        dfs_why_set(ret_why, "%.200s belongs to another cluster than the token", host);
+    else if (status != DFS_OK)
+        dfs_why_set(ret_why, "%.200s: %s; check that %s, and that port %u is open", host, words, advice,
+                    ret_agent->port);
     return status;
 }

@@ -57,4 +57,9 @@ struct dfs_ca_fetched;
 enum dfs_status cluster_ca(const char *servers, const uint8_t fingerprint[DFS_FINGERPRINT_BYTES],
                            struct dfs_ca_fetched *ret_ca, struct dfs_why *ret_why);
 
+/* Finds the agent on `host`, which is HOST[:PORT] of its auth server, and replaces *ca with the CA of the token.
+ * `advice` follows "check that" if it does not respond. */
+enum dfs_status join_token_find_agent(const struct join_token *token, const char *host, const char *advice,
+                                      struct dfs_addr *ret_agent, struct dfs_ca_fetched *ca, struct dfs_why *ret_why);
+
 #endif

@@ -1,6 +1,5 @@
 #include "apps/cli/setup/neighbors.h"
 
-#include "apps/common/control/local.h"
 #include "apps/common/own_address.h"
 
 #include <dirent.h>
@@ -16,7 +15,7 @@ struct taken {
     bool at[PORTS];
 };
 
-static json_t *read_configs(const char *config_dir)
+static struct control_configs read_configs(const char *config_dir, bool wants_all)
 {
     json_t *configs = json_object();
     DIR *open = opendir(config_dir);
@@ -24,35 +23,29 @@ static json_t *read_configs(const char *config_dir)
     for (const struct dirent *entry; open != NULL && (entry = readdir(open)) != NULL;) {
         const char *suffix = strrchr(entry->d_name, '.');
 
-        if (suffix != NULL && strcmp(suffix, SUFFIX) == 0)
-            (void)json_object_setn_new(configs, entry->d_name, (size_t)(suffix - entry->d_name),
-                                       control_read_json(config_dir, entry->d_name));
+        if (suffix == nullptr || strcmp(suffix, SUFFIX) != 0)
+            continue;
+        CONTROL_SCOPED(config) config = control_load_config(config_dir, entry->d_name);
+
+        /* A profile has the key "metadata" too. */
+        if (wants_all || (config.metadata[0] != '\0' && config.data_dir[0] != '\0'))
+            (void)json_object_setn(configs, entry->d_name, (size_t)(suffix - entry->d_name), config.source);
     }
     if (open != NULL)
         (void)closedir(open);
-    return configs;
+    return control_read_configs(configs);
 }
 
-json_t *neighbors_data_servers(const char *config_dir)
+struct control_configs neighbors_data_servers(const char *config_dir)
 {
-    json_t *configs = read_configs(config_dir);
-    const char *name;
-    json_t *config;
-    void *next;
-
-    /* A profile has the key "metadata" too. */
-    json_object_foreach_safe(configs, next, name, config)
-    {
-        if (json_object_get(config, "metadata") == NULL || json_object_get(config, "data_dir") == NULL)
-            (void)json_object_del(configs, name);
-    }
-    return configs;
+    return read_configs(config_dir, false);
 }
 
-unsigned neighbors_port_of(json_t *config, const char *key)
+unsigned neighbors_port_of(const char *address)
 {
-    const char *colon = strrchr(control_text(config, key), ':');
-    const unsigned long port = colon != NULL ? strtoul(colon + 1, NULL, 10) : 0;
+    if (address == nullptr || strchr(address, ':') == nullptr)
+        return 0;
+    const unsigned long port = strtoul(strrchr(address, ':') + 1, NULL, 10);
 
     return port < PORTS ? (unsigned)port : 0;
 }
@@ -63,17 +56,14 @@ static void take_with_http(struct taken *taken, unsigned port)
     taken->at[(port + NEIGHBORS_HTTP_STEP) % PORTS] = true;
 }
 
-static void take_configured(struct taken *taken, json_t *take_configs)
+static void take_configured(struct taken *taken, const char *config_dir, bool wants_all)
 {
-    const char *name;
-    json_t *config;
+    CONTROL_SCOPED(configs) configs = read_configs(config_dir, wants_all);
 
-    json_object_foreach(take_configs, name, config)
-    {
-        take_with_http(taken, neighbors_port_of(config, "listen"));
-        taken->at[neighbors_port_of(config, "http")] = true;
+    for (size_t i = 0; i < configs.by_name.count; i++) {
+        take_with_http(taken, neighbors_port_of(configs.by_name.at[i].value.listen));
+        taken->at[neighbors_port_of(configs.by_name.at[i].value.http)] = true;
     }
-    json_decref(take_configs);
 }
 
 /* Any host may later become a control host or a gateway. */
@@ -96,7 +86,7 @@ unsigned neighbors_data_port(const char *config_dir)
     struct taken taken = {{false}};
     unsigned port = (unsigned)strtoul(DFS_PORT_DATA, NULL, 10);
 
-    take_configured(&taken, read_configs(config_dir));
+    take_configured(&taken, config_dir, true);
     take_reserved(&taken);
     while (port + NEIGHBORS_HTTP_STEP < UINT16_MAX &&
            !(is_free(&taken, port) && is_free(&taken, port + NEIGHBORS_HTTP_STEP)))
@@ -109,10 +99,10 @@ unsigned neighbors_http_port(const char *config_dir, unsigned wanted)
     struct taken taken = {{false}};
     unsigned port = wanted;
 
-    take_configured(&taken, neighbors_data_servers(config_dir));
+    take_configured(&taken, config_dir, false);
     if (is_free(&taken, wanted))
         return wanted;
-    take_configured(&taken, read_configs(config_dir));
+    take_configured(&taken, config_dir, true);
     take_reserved(&taken);
     while (port < UINT16_MAX && !is_free(&taken, port))
         port++;

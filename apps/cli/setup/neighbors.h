@@ -2,15 +2,15 @@
 #ifndef DFS_APPS_CLI_SETUP_NEIGHBORS_H
 #define DFS_APPS_CLI_SETUP_NEIGHBORS_H
 
-#include <jansson.h>
+#include "apps/common/control/record.h"
 
 #define NEIGHBORS_HTTP_STEP 10 /* from a daemon's port to that of its /metrics */
 
-/* The configurations of this host's data servers, by their file names without ".json". A new reference. */
-json_t *neighbors_data_servers(const char *config_dir);
+/* The configurations of this host's data servers, by their file names without ".json". It is CONTROL_SCOPED. */
+struct control_configs neighbors_data_servers(const char *config_dir);
 
-/* The port of a configuration's address; 0: it has none. */
-unsigned neighbors_port_of(json_t *config, const char *key);
+/* The port of HOST:PORT; 0: it has none, or is nullptr. */
+unsigned neighbors_port_of(const char *address);
 
 /* The lowest port for a data server. It and its HTTP port are free, and no other role would use them by default. */
 unsigned neighbors_data_port(const char *config_dir);

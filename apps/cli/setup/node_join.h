@@ -16,18 +16,22 @@ struct node_certifier {
 struct node_join_options {
     const char *config_dir;
     const char *cluster; /* HOST[:PORT] of an auth server */
-    const char *disk;    /* absolute */
+    const char *disk;
     const char *file_name;
     const char *server_name;
     bool is_fast;
     const char *zone;
     const char *host;
     const char *address;
-    const struct dfs_id *replaced; /* the server whose store or configuration is there; NULL: a new one */
-    struct node_certifier certifier;
+    const char *port;
+    const char *metadata;
+    bool replaces;
+    struct dfs_id replaced;          /* the server whose store or configuration is there */
+    struct node_certifier certifier; /* without a function: the auth server */
 };
 
-/* Writes the configuration and the certificate, and creates the store. Root becomes the services' user. */
+/* Writes the configuration and the certificate, and creates the store. It prints only problems. Root
+ * becomes the services' user. */
 enum dfs_status node_join(const struct cli *cli, const struct node_join_options *options);
 
 /* Whether a data server's files may have this name. */

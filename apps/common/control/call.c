@@ -17,8 +17,8 @@
 #define RETRY_PAUSE_US 500000
 
 struct page {
-    void (*take)(void *ctx, const struct dfs_w_server *server, uint32_t flags);
-    void *ctx;
+    struct control_servers *listed;
+    struct control_servers *revoked;
     struct dfs_m_nodes_2 ask;
     bool has_more;
 };
@@ -97,7 +97,12 @@ static void start(struct call *call, dfs_time_ns now)
 static void take_page(struct page *page, const struct dfs_m_nodes_2_page *message)
 {
     for (uint32_t i = 0; i < message->servers_count; i++) {
-        page->take(page->ctx, &message->servers[i], i < message->flags_count ? message->flags[i].value : 0);
+        const uint32_t flags = i < message->flags_count ? message->flags[i].value : 0;
+
+        if ((flags & DFS_SERVER_REVOKED) != 0)
+            CONTROL_ADD(*page->revoked, control_server_of(&message->servers[i], flags));
+        else
+            CONTROL_ADD(*page->listed, control_server_of(&message->servers[i], flags));
         page->ask.after = message->servers[i].node;
     }
     page->has_more = message->more != 0 && message->servers_count > 0;
@@ -228,22 +233,6 @@ struct control_route control_route_to(const struct control_local *local, const s
                                   .timeout_ns = host != NULL ? CONTROL_CALL_NS : CONTROL_COMMAND_NS};
 }
 
-enum dfs_status control_ask(const struct control_route *route, json_t *take_request, json_t **ret_reply,
-                            struct dfs_why *ret_why)
-{
-    char *text = json_dumps(take_request, JSON_COMPACT);
-    const struct dfs_m_control message = {.user = dfs_text_of(route->token != NULL ? route->token : ""),
-                                          .secret = dfs_text_of(route->token != NULL ? route->secret : ""),
-                                          .json = dfs_text_of(text != NULL ? text : "{}")};
-    struct call call = {
-        .route = route, .number = DFS_MSG_CONTROL, .body = &message, .ret_json = ret_reply, .why = ret_why};
-    const enum dfs_status status = run(&call);
-
-    free(text);
-    json_decref(take_request);
-    return status;
-}
-
 static dfs_duration_ns patience_for(const struct control_route *route, enum dfs_status status)
 {
     const bool is_silent = status == DFS_UNREACHABLE || status == DFS_TIMEOUT;
@@ -331,14 +320,6 @@ bool control_port_accepts(const struct dfs_addr *addr)
     return is_connected;
 }
 
-bool control_pause_for_retry(enum dfs_status status, dfs_time_ns began)
-{
-    if (status != DFS_UNAVAILABLE || dfs_real_mono() - began >= CONTROL_RETRY_NS)
-        return false;
-    (void)usleep(RETRY_PAUSE_US);
-    return true;
-}
-
 /* Calls the metadata server of a host; -1: this host's. */
 static enum dfs_status call_meta(const struct control_local *local, const struct control_hosts *hosts, int host,
                                  struct call call)
@@ -374,11 +355,11 @@ enum dfs_status control_fetch_hosts(const struct control_local *local, struct co
     return is_fetched ? DFS_OK : DFS_UNAVAILABLE;
 }
 
-enum dfs_status control_each_data_server(const struct control_local *local, const struct control_hosts *hosts,
-                                         void (*take)(void *ctx, const struct dfs_w_server *server, uint32_t flags),
-                                         void *ctx, struct dfs_why *ret_why)
+enum dfs_status control_fetch_servers(const struct control_local *local, const struct control_hosts *hosts,
+                                      struct control_servers *listed, struct control_servers *revoked,
+                                      struct dfs_why *ret_why)
 {
-    struct page page = {.take = take, .ctx = ctx, .ask.with_revoked = true, .has_more = true};
+    struct page page = {.listed = listed, .revoked = revoked, .ask.with_revoked = true, .has_more = true};
     enum dfs_status status = DFS_OK;
 
     while (status == DFS_OK && page.has_more)
@@ -388,9 +369,9 @@ enum dfs_status control_each_data_server(const struct control_local *local, cons
 }
 
 enum dfs_status control_count_loss(const struct control_local *local, const struct control_hosts *hosts,
-                                   const struct dfs_id *node, uint64_t *ret_blocks, struct dfs_why *ret_why)
+                                   struct control_server *server, struct dfs_why *ret_why)
 {
-    struct dfs_w_member member = {.node = *node};
+    struct dfs_w_member member = {.node = server->node};
     struct loss loss = {.ask = {.nodes = &member, .nodes_count = 1}};
     enum dfs_status status;
 
@@ -398,7 +379,7 @@ enum dfs_status control_count_loss(const struct control_local *local, const stru
         status = call_meta(local, hosts, control_find_node(hosts, &hosts->leader),
                            (struct call){.number = DFS_MSG_WITHOUT, .body = &loss.ask, .loss = &loss, .why = ret_why});
     while (status == DFS_OK && loss.ask.next != 0);
-    *ret_blocks = loss.blocks;
+    server->is_dispensable = status == DFS_OK && loss.blocks == 0;
     return status == DFS_OK ? DFS_OK : DFS_UNAVAILABLE;
 }
 

@@ -3,6 +3,7 @@
 #define DFS_APPS_COMMON_CONTROL_CALL_H
 
 #include "apps/common/control/record.h"
+#include "apps/common/control/servers.h"
 #include "net_real/real.h"
 
 /* An agent's own requests give up soon, because it repeats them. A command's request may cause several of those. */
@@ -10,6 +11,17 @@
 #define CONTROL_COMMAND_NS (60 * DFS_SECONDS)
 /* For so long a command retries: enough for an agent to wake up, or for a failover. */
 #define CONTROL_RETRY_NS (15 * DFS_SECONDS)
+
+/* Those `troubles` of a reply on which a command acts. */
+#define CONTROL_TROUBLE_DOWN "down"
+#define CONTROL_TROUBLE_PROMOTING "promoting"
+
+static inline bool control_has_trouble(const struct control_text_map *troubles, const char *host, const char *trouble)
+{
+    const char *const *found = control_text_at(troubles, host);
+
+    return found != nullptr && strcmp(*found, trouble) == 0;
+}
 
 enum control_patience : uint8_t {
     CONTROL_ONCE,
@@ -52,24 +64,17 @@ struct control_route control_route_to(const struct control_local *local, const s
                                        struct control_##name##_reply *ret_reply, struct dfs_why *ret_why);
 #include "apps/common/control/schema.def"
 
-/* After OK, the caller releases *ret_reply. UNREACHABLE, TIMEOUT: the outcome is unknown. */
-enum dfs_status control_ask(const struct control_route *route, json_t *take_request, json_t **ret_reply,
-                            struct dfs_why *ret_why);
-
-/* For commands: pauses and returns true if `status` may be due to a failover, until CONTROL_RETRY_NS after `began`. */
-bool control_pause_for_retry(enum dfs_status status, dfs_time_ns began);
-
 /* Looks for the leader among `hosts`, and replaces them with its list. */
 enum dfs_status control_fetch_hosts(const struct control_local *local, struct control_hosts *hosts,
                                     struct dfs_why *ret_why);
-/* Asks the leader of `hosts` for its data servers. `server` is valid during the call of `take`. */
-enum dfs_status control_each_data_server(const struct control_local *local, const struct control_hosts *hosts,
-                                         void (*take)(void *ctx, const struct dfs_w_server *server, uint32_t flags),
-                                         void *ctx, struct dfs_why *ret_why);
+/* Asks the leader of `hosts` for its data servers, and appends each to one of the lists. */
+enum dfs_status control_fetch_servers(const struct control_local *local, const struct control_hosts *hosts,
+                                      struct control_servers *listed, struct control_servers *revoked,
+                                      struct dfs_why *ret_why);
 
-/* Counts the blocks whose last intact replica may be on this data server. The leader examines all blocks for that. */
+/* Sets `is_dispensable`. The leader examines all blocks for that. */
 enum dfs_status control_count_loss(const struct control_local *local, const struct control_hosts *hosts,
-                                   const struct dfs_id *node, uint64_t *ret_blocks, struct dfs_why *ret_why);
+                                   struct control_server *server, struct dfs_why *ret_why);
 /* Advances the revision. PRECONDITION_FAILED: the list was changed since it was fetched, or the new primary auth
  * server is not ready yet. */
 enum dfs_status control_store_hosts(const struct control_local *local, struct control_hosts *hosts,

@@ -26,13 +26,33 @@ const char *control_hash(const void *bytes, size_t count, char ret_text[CONTROL_
     return ret_text;
 }
 
-bool control_secret_matches(json_t *record, struct dfs_text secret)
+void control_token_draw(const char *prefix, uint64_t life_s, struct control_draft *ret_draft,
+                        struct control_token *record)
 {
-    const char *known = control_text(record, "hash");
+    char secret[MAKING_PASSWORD_BYTES];
+
+    making_password(secret);
+    (void)snprintf(ret_draft->id, sizeof ret_draft->id, "%s%.*s", prefix, ID_LETTERS, secret);
+    making_password(secret);
+    (void)snprintf(ret_draft->text, sizeof ret_draft->text, "%s.%s", ret_draft->id, secret);
+    record->id = ret_draft->id;
+    record->hash = control_hash(secret, strlen(secret), ret_draft->hash);
+    record->expires_s = dfs_real_wall() / DFS_SECONDS + life_s;
+    dfs_wipe(secret, sizeof secret);
+}
+
+bool control_token_matches(const struct control_token *record, struct dfs_text id, struct dfs_text secret)
+{
     char hash[CONTROL_HASH_TEXT_BYTES];
 
     (void)control_hash(secret.at, secret.count, hash);
-    return strlen(known) == strlen(hash) && CRYPTO_memcmp(known, hash, strlen(hash)) == 0;
+    return dfs_text_equal(id, dfs_text_of(record->id)) && strlen(record->hash) == strlen(hash) &&
+           CRYPTO_memcmp(record->hash, hash, strlen(hash)) == 0;
+}
+
+bool control_token_has_expired(const struct control_token *record)
+{
+    return dfs_real_wall() / DFS_SECONDS >= record->expires_s;
 }
 
 static struct file_name file_of(const char *id)
@@ -43,13 +63,10 @@ static struct file_name file_of(const char *id)
     return name;
 }
 
-static bool is_valid(json_t *record)
-{
-    return dfs_real_wall() / DFS_SECONDS < control_number(record, "expires_s");
-}
+enum deleted : uint8_t { DELETE_NONE, DELETE_EXPIRED, DELETE_ALL };
 
 /* Returns how many were valid. */
-static unsigned delete_tokens(const char *directory, bool keeps_valid)
+static unsigned visit_tokens(const char *directory, enum deleted deleted)
 {
     const struct control_path path = control_path(directory, CONTROL_DIRECTORY);
     DIR *open = opendir(path.text);
@@ -58,12 +75,12 @@ static unsigned delete_tokens(const char *directory, bool keeps_valid)
     for (const struct dirent *entry; open != NULL && (entry = readdir(open)) != NULL;) {
         if (fnmatch(HOST_TOKEN_PREFIX "*.json", entry->d_name, 0) != 0)
             continue;
-        json_t *record = control_read_json(path.text, entry->d_name);
+        CONTROL_SCOPED(token) record = control_load_token(path.text, entry->d_name);
+        const bool has_expired = control_token_has_expired(&record);
 
-        valid += is_valid(record);
-        if (!keeps_valid || !is_valid(record))
+        valid += !has_expired;
+        if (deleted == DELETE_ALL || (deleted == DELETE_EXPIRED && has_expired))
             control_remove(path.text, entry->d_name);
-        json_decref(record);
     }
     if (open != NULL)
         (void)closedir(open);
@@ -72,59 +89,34 @@ static unsigned delete_tokens(const char *directory, bool keeps_valid)
 
 unsigned host_token_count(const char *directory)
 {
-    return delete_tokens(directory, true);
+    return visit_tokens(directory, DELETE_NONE);
 }
 
 unsigned host_token_revoke_all(const char *directory)
 {
-    return delete_tokens(directory, false);
+    return visit_tokens(directory, DELETE_ALL);
 }
 
-enum dfs_status host_token_update(const char *directory, json_t *record, struct dfs_why *ret_why)
+enum dfs_status host_token_store(const char *directory, const struct control_token *record, struct dfs_why *ret_why)
 {
-    return control_write_json(directory, file_of(control_text(record, "id")).text, json_incref(record), ret_why);
+    (void)visit_tokens(directory, DELETE_EXPIRED);
+    return control_write_json(directory, file_of(record->id).text, control_write_token(record), ret_why);
 }
 
-enum dfs_status host_token_create(const char *directory, json_t *take_record, uint64_t life_s, json_t **ret_token,
-                                  struct dfs_why *ret_why)
-{
-    const uint64_t expires_s = dfs_real_wall() / DFS_SECONDS + life_s;
-    char secret[MAKING_PASSWORD_BYTES];
-    char hash[CONTROL_HASH_TEXT_BYTES];
-    char id[ID_BYTES];
-
-    (void)delete_tokens(directory, true);
-    making_password(secret);
-    (void)snprintf(id, sizeof id, HOST_TOKEN_PREFIX "%.*s", ID_LETTERS, secret);
-    making_password(secret);
-    (void)json_object_update_new(take_record, json_pack("{s:s, s:s, s:I, s:[]}", "id", id, "hash",
-                                                        control_hash(secret, strlen(secret), hash), "expires_s",
-                                                        (json_int_t)expires_s, "admitted"));
-    const enum dfs_status status = host_token_update(directory, take_record, ret_why);
-
-    if (status == DFS_OK)
-        *ret_token = json_sprintf("%s.%s", id, secret);
-    dfs_wipe(secret, sizeof secret);
-    json_decref(take_record);
-    return status;
-}
-
-json_t *host_token_find(const char *directory, struct dfs_text id, struct dfs_text secret)
+bool host_token_find(const char *directory, struct dfs_text id, struct dfs_text secret,
+                     struct control_token *ret_record)
 {
     char text[ID_BYTES] = "";
 
+    control_close_token(ret_record);
     if (id.count != ID_BYTES - 1)
-        return NULL;
+        return false;
     memcpy(text, id.at, id.count);
     /* A stranger chooses this name, so it must not lead to any other file. */
     if (strncmp(text, HOST_TOKEN_PREFIX, strlen(HOST_TOKEN_PREFIX)) != 0 || !control_name_is_valid(text))
-        return NULL;
-    json_t *record = control_read_json(directory, file_of(text).text);
-
-    if (control_secret_matches(record, secret) && is_valid(record))
-        return record;
-    json_decref(record);
-    return NULL;
+        return false;
+    *ret_record = control_load_token(directory, file_of(text).text);
+    return control_token_matches(ret_record, id, secret) && !control_token_has_expired(ret_record);
 }
 
 enum dfs_status host_token_gateway_password(const struct control_local *local, const char *account,

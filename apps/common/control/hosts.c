@@ -116,14 +116,14 @@ void control_hosts_from_wire(const struct dfs_m_hosts_done *message, struct cont
 
 /* JSON ------------------------------------------------------------------------------------------------------------- */
 
-const char *control_text(json_t *object, const char *key)
+static const char *control_text(json_t *object, const char *key)
 {
     const char *text = json_string_value(json_object_get(object, key));
 
     return text != NULL ? text : "";
 }
 
-uint64_t control_number(json_t *object, const char *key)
+static uint64_t control_number(json_t *object, const char *key)
 {
     return (uint64_t)json_integer_value(json_object_get(object, key));
 }

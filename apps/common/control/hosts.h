@@ -100,8 +100,4 @@ json_t *control_auth_servers(const struct control_hosts *hosts);
 /* Includes host `own` while it is still joining: the others may fail before its server has learned of its member. */
 json_t *control_journal_servers(const struct control_hosts *hosts, int own);
 
-/* A missing member is "" or 0. */
-const char *control_text(json_t *object, const char *key);
-uint64_t control_number(json_t *object, const char *key);
-
 #endif
