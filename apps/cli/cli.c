@@ -152,7 +152,8 @@ static const struct {
     {DFS_BLOCK_CORRUPT, "; see dfs explain"},
 };
 
-/* Where the status's own text begins, if the words end with it; otherwise NULL. */
+/* Where the status's own text begins, if the words end with it; otherwise NULL. For DFS_REASON_PLAIN, the client has
+ * put in that text itself. */
 static const char *find_own(enum dfs_status status, const char *words)
 {
     const char *own = dfs_status_words(status);
@@ -167,23 +168,6 @@ static const char *advice(enum dfs_status status)
         if (advices[i].status == status)
             return advices[i].words;
     return "";
-}
-
-/* The client's text begins with the command and its path: "set attributes of a/b: ". So does the line printed here, which must not have both. */
-static const char *without_head(const char *what, const char *words)
-{
-    const char *path = strchr(what, ' ');
-    const char *head = path != NULL ? strstr(words, path) : NULL;
-    const size_t verb_bytes = strcspn(what, " ");
-
-    if (strncasecmp(words, what, verb_bytes) == 0 && strncmp(words + verb_bytes, ": ", 2) == 0)
-        return words + verb_bytes + 2;
-    if (head == NULL || path[1] == '\0' || memchr(words, ':', (size_t)(head - words)) != NULL)
-        return words;
-    head += strlen(path);
-    if (*head == '/') /* a directory is listed with a trailing slash */
-        head++;
-    return strncmp(head, ": ", 2) == 0 ? head + 2 : words;
 }
 
 static char last_failure[CLI_WORDS_BYTES];
@@ -203,7 +187,6 @@ enum dfs_status cli_fail(const char *what, enum dfs_status status, const char *w
 
     if (words == NULL || words[0] == '\0')
         words = dfs_status_words(status);
-    words = without_head(what, words);
     (void)snprintf(last_failure, sizeof last_failure, "%s", words);
     const char *own = find_own(status, words);
     const char *plainer = status == DFS_NOT_FOUND ? running->absent : status == DFS_EXISTS ? "it already exists" : NULL;

@@ -77,7 +77,11 @@ enum dfs_status cli_session_connect(struct cli_session *session, struct lib_acco
     account->opens_no_files = true;
     account->signal = on_signal;
     account->signal_ctx = session;
-    return lib_connect(account, &session->dfs, ret_fault);
+    const enum dfs_status status = lib_connect(account, &session->dfs, ret_fault);
+
+    if (status == DFS_OK)
+        session->dfs->omits_heads = true;
+    return status;
 }
 
 /* Prints why there is no connection. */

@@ -37,6 +37,7 @@ struct lib_call *lib_call_new(struct dfs *dfs, enum dfs_client_command code, con
     call->texts[1] = lib_copy_text(path2 != NULL ? path2 : "");
     call->done = done;
     call->done_ctx = done_ctx;
+    call->omits_head = dfs->omits_heads;
     return call;
 }
 
@@ -132,6 +133,11 @@ uint64_t lib_start_command(struct dfs *dfs, enum dfs_client_command code, const 
     return id;
 }
 
+enum dfs_reason lib_reason(const struct dfs_result *result)
+{
+    return dfs_container_of_const(result, struct lib_call, result)->reason;
+}
+
 bool lib_is_busy(const struct dfs *dfs)
 {
     return dfs_client_running(dfs->client) > 0;
@@ -169,7 +175,12 @@ static bool take_client(struct lib_call *call, const struct dfs_client_result *f
     dfs->has_worked = dfs->has_worked || from->status == DFS_OK;
     if (call->next != NULL && call->next(call, &from))
         return true;
-    (void)lib_fault(&call->result.fault, from->status, from->words);
+    const char *words = from->words;
+
+    if (call->omits_head)
+        words += from->head_bytes;
+    (void)lib_fault(&call->result.fault, from->status, words);
+    call->reason = from->reason;
     call->result.fault.retry_after_ms = from->retry_after_ns / DFS_MILLISECONDS;
     call->result.count = from->bytes;
     call->result.copied_bytes = from->copied_bytes;

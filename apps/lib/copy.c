@@ -23,6 +23,7 @@ static bool on_properties(struct lib_call *call, const struct dfs_client_result 
     copy->clone.put.properties = copy->properties.at;
     copy->clone.put.properties_count = copy->properties.count;
     call->code = DFS_CLIENT_CLONE;
+    call->omits_head = false; /* from here on, a failure may concern the target */
     call->argument.clone = copy->clone;
     return true;
 }

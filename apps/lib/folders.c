@@ -98,6 +98,7 @@ uint64_t dfs_start_make_hard_link(struct dfs *dfs, const char *path, const char 
 {
     struct lib_call *call = lib_call_new(dfs, DFS_CLIENT_LINK, path, new_path, done, done_ctx);
 
+    call->omits_head = false; /* it names the existing file, and a caller names the link */
     call->argument.link =
         (struct dfs_m_link){.path = dfs_text_of(call->texts[0]), .to_path = dfs_text_of(call->texts[1])};
     return lib_call_start(call);

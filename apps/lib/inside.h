@@ -14,6 +14,9 @@ uint64_t lib_start_command(struct dfs *dfs, enum dfs_client_command code, const 
                            void (*take)(void *ctx, const struct dfs_client_result *result), void *take_ctx,
                            dfs_done *done, void *done_ctx);
 
+/* The reason of the result that `done` is being called with. A copy of the result has none. */
+enum dfs_reason lib_reason(const struct dfs_result *result);
+
 /* Handles events for at most `wait_ms` (-1: until there were some), and calls `done` of what has ended. */
 void lib_poll(struct dfs *dfs, int wait_ms);
 

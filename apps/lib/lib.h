@@ -40,6 +40,7 @@ struct dfs {
     uint64_t stage_bytes;
     struct dfs_id prefer; /* for each download (struct dfs_client_get) */
     bool own_loop;
+    bool omits_heads; /* faults lack the verb and path, because the program prints its own */
     pthread_t thread; /* unless own_loop */
     void (*log)(void *ctx, int level, const char *text);
     void *log_ctx;
@@ -139,6 +140,8 @@ struct lib_call {
     size_t bytes_count;
     int sink_descriptor;
     bool takes_success; /* `take` gets no failure */
+    bool omits_head;    /* as the connection does, unless the caller cannot know which path has failed */
+    enum dfs_reason reason;
 
     dfs_progress *progress;
     void *progress_ctx;

@@ -8,7 +8,7 @@
 enum rank { RANK_RUNS, RANK_DOWN, RANK_LACKS, RANK_TOLD };
 
 /* A server that has trouble with etcd sends its own remedy, which is cut off `reason`. */
-static enum rank find_remedy(bool has_others, enum dfs_status status, uint8_t outage, char *reason,
+static enum rank find_remedy(bool has_others, enum dfs_status status, enum dfs_reason outage, char *reason,
                              const char **ret_remedy)
 {
     char *told = strstr(reason, "; ");
@@ -18,33 +18,37 @@ static enum rank find_remedy(bool has_others, enum dfs_status status, uint8_t ou
                                  : "start dfs-meta there; if it is running, check its log and the network";
         return RANK_DOWN;
     }
-    switch ((enum dfs_outage)outage) {
-    case DFS_OUTAGE_NO_JOURNAL:
+    switch (outage) {
+    case DFS_REASON_NO_JOURNAL:
         *ret_remedy =
             "start the etcd members that are down (dfs-control on control hosts); if they run, check the network";
         return RANK_LACKS;
-    case DFS_OUTAGE_NO_KEYS:
+    case DFS_REASON_NO_KEYS:
         *ret_remedy = "start dfs-auth; if it is running, check the dfs-meta log for why dfs-meta cannot reach it";
         return RANK_LACKS;
-    case DFS_OUTAGE_OTHER_LEADER:
+    case DFS_REASON_OTHER_LEADER:
         *ret_remedy = "check the network, or list all metadata servers in the profile";
         return RANK_RUNS;
-    case DFS_OUTAGE_WITH_REMEDY:
-    case DFS_OUTAGE_UNTOLD:
+    case DFS_REASON_WITH_REMEDY:
+    case DFS_REASON_NONE:
+    case DFS_REASON_PLAIN:
         if (told == NULL)
             break;
         *told = '\0';
         *ret_remedy = told + 2;
         return RANK_TOLD;
-    case DFS_OUTAGE_NOT_SERVING:
+    case DFS_REASON_NOT_SERVING:
+    case DFS_REASON_WARNING:
+    case DFS_REASON_REMOVED:
+    case DFS_REASON_SOURCE_CHANGED:
         break;
     }
     *ret_remedy = "if this persists, check the dfs-meta log";
     return RANK_RUNS;
 }
 
-bool dfs_client_cause_add(struct client_cause *cause, struct dfs_finder *finder, enum dfs_status status, uint8_t outage,
-                          const char *reason, char ret_words[CLIENT_WORDS_BYTES])
+bool dfs_client_cause_add(struct client_cause *cause, struct dfs_finder *finder, enum dfs_status status,
+                          enum dfs_reason outage, const char *reason, char ret_words[CLIENT_WORDS_BYTES])
 {
     char host[DFS_HOST_TEXT_BYTES];
     char clause[CLIENT_WORDS_BYTES];
@@ -77,7 +81,7 @@ void dfs_client_cause_silent(const struct client_cause *cause, const struct dfs_
     struct client_cause cause_then = *cause;
     struct dfs_finder finder_then = *finder;
 
-    (void)dfs_client_cause_add(&cause_then, &finder_then, DFS_TIMEOUT, DFS_OUTAGE_UNTOLD, NULL, ret_words);
+    (void)dfs_client_cause_add(&cause_then, &finder_then, DFS_TIMEOUT, DFS_REASON_NONE, NULL, ret_words);
 }
 
 void dfs_client_cause_auth(const struct dfs_auth_client *auth, char ret_words[CLIENT_WORDS_BYTES])

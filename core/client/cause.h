@@ -7,7 +7,6 @@
 #include "core/auth/auth_client.h"
 #include "core/client/text.h"
 #include "core/wire/finder.h"
-#include "core/wire/outage.h"
 
 /* Of one round through the metadata servers. Zeros before the first. */
 struct client_cause {
@@ -16,10 +15,10 @@ struct client_cause {
     char remedy[CLIENT_WORDS_BYTES];
 };
 
-/* As dfs_finder_failed; `outage`: enum dfs_outage, as received. `reason` NULL: the words of the status.
+/* As dfs_finder_failed; `reason` NULL: the words of the status.
  * true: all were asked, and ret_words is the sentence. */
-bool dfs_client_cause_add(struct client_cause *cause, struct dfs_finder *finder, enum dfs_status status, uint8_t outage,
-                          const char *reason, char ret_words[CLIENT_WORDS_BYTES]);
+bool dfs_client_cause_add(struct client_cause *cause, struct dfs_finder *finder, enum dfs_status status,
+                          enum dfs_reason outage, const char *reason, char ret_words[CLIENT_WORDS_BYTES]);
 
 /* The sentence for a round that is not over: the server that is being asked counts as silent. */
 void dfs_client_cause_silent(const struct client_cause *cause, const struct dfs_finder *finder,

@@ -222,6 +222,8 @@ struct dfs_client_cancel {
 struct dfs_client_result {
     enum dfs_status status;
     const char *words; /* what, where, what to do; never NULL */
+    size_t head_bytes; /* of the verb and path with which `words` begin; a printer that shows its own skips them */
+    enum dfs_reason reason;
     dfs_duration_ns retry_after_ns;
     /* DFS_MSG_... of `message`: PUT_DONE, GET_PLAN (its figures), TOKEN, KEPT, or what metadata answers to the command's request; 0: none. */
     uint32_t number;

@@ -338,6 +338,7 @@ static void on_stored(struct clone *clone, struct dfs_client_result result)
     if (result.status != DFS_OK && clone->failure != DFS_OK && !result.may_be_committed) {
         result.status = clone->failure;
         result.words = clone->words;
+        result.head_bytes = 0;
     }
     end(clone, result);
 }

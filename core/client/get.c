@@ -107,10 +107,7 @@ void dfs_client_get_fail(struct client_get *get, enum dfs_status status, const c
     if (get->phase != CLIENT_GET_OPENING && get->phase != CLIENT_GET_READING)
         return; /* it has failed already, or the sink is being finished and cannot be stopped */
     get->failure = status;
-    get->failure_words[0] = '\0'; /* built without printf, because most of these answers are NOT_FOUND */
-    dfs_client_append(get->failure_words, "get ", CLIENT_WORDS_BYTES);
-    dfs_client_append(get->failure_words, get->path, 100);
-    dfs_client_append(get->failure_words, ": ", CLIENT_WORDS_BYTES);
+    get->failure_words[0] = '\0'; /* copied without printf, because most of these answers are NOT_FOUND */
     dfs_client_append(get->failure_words, words, CLIENT_WORDS_BYTES);
     get_stop(get);
     enter(get, CLIENT_GET_CLOSING, dfs_status_name(status));
@@ -129,30 +126,26 @@ static void get_end(struct client_get *get, enum dfs_status sink_status)
                                            .size_bytes = get->size_bytes,
                                            .blocks = get->blocks,
                                            .digest = get->digest};
-    struct dfs_client_result result = {.status = DFS_OK, .bytes = get->end - get->first};
     char words[CLIENT_WORDS_BYTES];
+    struct dfs_client_result result = {.status = DFS_OK, .words = words, .bytes = get->end - get->first};
+    const char *sentence = get->failure_words;
 
     DFS_ASSERT(dfs_list_empty(&get->running) && !dfs_client_local_is_busy(&get->pushes));
     if (get->phase == CLIENT_GET_CLOSING) {
         result.status = get->failure;
-        result.words = get->failure_words;
         enter(get, CLIENT_GET_FAILED, "sink");
     } else if (sink_status != DFS_OK) {
         result.status = sink_status;
-        result.words = dfs_client_say(words, "get %.100s: cannot finish writing the destination: %s", get->path,
-                                      dfs_status_words(sink_status));
+        dfs_client_say(get->failure_words, "cannot finish writing the destination: %s", dfs_status_words(sink_status));
         enter(get, CLIENT_GET_FAILED, "sink");
     } else {
-        words[0] = '\0';
-        dfs_client_append(words, "get ", SIZE_MAX);
-        dfs_client_append(words, get->path, CLIENT_PATH_SAID_BYTES);
-        dfs_client_append(words, ": all data verified", SIZE_MAX);
-        result.words = words;
+        sentence = "all data verified";
         result.number = DFS_MSG_GET_PLAN;
         result.message = &figures;
         result.item = get->has_item ? &get->item : NULL;
         enter(get, CLIENT_GET_DONE, "sink");
     }
+    result.head_bytes = dfs_client_join(words, "get", get->path, sentence);
     dfs_client_command_end(&get->base, &result);
     get_free(get);
 }

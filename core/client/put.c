@@ -129,12 +129,13 @@ void dfs_client_put_fail(struct client_put *put, enum dfs_status status, const c
     char said[CLIENT_WORDS_BYTES];
     const struct dfs_client_result result = {.status = status,
                                              .words = said,
+                                             .head_bytes = dfs_client_join(said, "put", put->path, words),
                                              .bytes = put->size_bytes == DFS_SIZE_UNKNOWN ? 0 : put->size_bytes,
                                              .may_be_committed = (put->commits_sent > 0 && !put->is_refused) ||
                                                                  (put->was_unanswered && status == DFS_SESSION_ENDED)};
 
-    dfs_client_say(said, "put %.100s: %s%s", put->path, words,
-                   maybe_committed(put, status) ? " (the file may have been stored anyway)" : "");
+    if (maybe_committed(put, status))
+        dfs_client_append(said, " (the file may have been stored anyway)", CLIENT_WORDS_BYTES);
     if (status == DFS_NO_SPACE)
         put->client->full_at = put->client->clock.now;
     put_stop(put);

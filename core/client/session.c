@@ -209,7 +209,8 @@ static void note_error(struct client_session *session, enum dfs_status status, c
 
 /* Metadata does not serve at this address, so the next one is asked. When all were asked, commands hear why each of them does not serve. `reason` is a clause;
  * NULL: the status says it. */
-static void server_failed_by(struct client_session *session, enum dfs_status status, uint8_t outage, const char *reason)
+static void server_failed_by(struct client_session *session, enum dfs_status status, enum dfs_reason outage,
+                             const char *reason)
 {
     char words[CLIENT_WORDS_BYTES];
 
@@ -226,7 +227,7 @@ static void server_failed_by(struct client_session *session, enum dfs_status sta
 
 static void server_failed(struct client_session *session, enum dfs_status status, const char *reason)
 {
-    server_failed_by(session, status, DFS_OUTAGE_UNTOLD, reason);
+    server_failed_by(session, status, DFS_REASON_NONE, reason);
 }
 
 /* Closes the connection; while a message is being handled, only afterwards, because the message lies in the link. */
@@ -590,7 +591,7 @@ static void on_hello_answer(struct client_session *session, const struct dfs_inc
     if (dfs_client_is_status(in, &answer) && answer.retry_after_ns > CLIENT_BACK_OFF_MAX_NS)
         session->retry_at = dfs_time_add(session->clock->now, answer.retry_after_ns);
     if (has_others(session) && answer.status == DFS_UNAVAILABLE) { /* a standby */
-        server_failed_by(session, answer.status, answer.outage, answer.words);
+        server_failed_by(session, answer.status, answer.reason, answer.words);
         reset(session, "hello");
         return;
     }
@@ -608,7 +609,7 @@ static void on_hello_answer(struct client_session *session, const struct dfs_inc
     if (answer.status == DFS_UNAVAILABLE) {
         if (session->tries == 0)
             session->tries = 1; /* with back-off, though something was heard */
-        server_failed_by(session, answer.status, answer.outage, answer.words);
+        server_failed_by(session, answer.status, answer.reason, answer.words);
         return;
     }
     if (session->serial != session->identity->serial)

@@ -2,6 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/wire/previous.h"
 #include "core/wire/value.h"
 
 struct request_kind {
@@ -68,11 +69,10 @@ static void small_free(struct small *small)
 
 static void end(struct small *small, struct dfs_client_result *result, const char *detail)
 {
-    const char *subject = subject_of(small);
     char words[CLIENT_WORDS_BYTES];
 
-    result->words = subject[0] != '\0' ? dfs_client_say(words, "%s %.100s: %s", small->kind->verb, subject, detail)
-                                       : dfs_client_say(words, "%s: %s", small->kind->verb, detail);
+    result->head_bytes = dfs_client_join(words, small->kind->verb, subject_of(small), detail);
+    result->words = words;
     dfs_client_command_end(&small->base, result);
     small_free(small);
 }
@@ -113,9 +113,11 @@ static void small_answered(struct client_request *request, const struct dfs_inco
     struct dfs_client_result result = {.number = in->number, .message = in->body};
     char detail[CLIENT_WORDS_BYTES] = "done";
     struct client_status answer;
+    struct dfs_m_changed with_reason;
 
     if (dfs_client_is_status(in, &answer)) {
-        result = (struct dfs_client_result){.status = answer.status, .retry_after_ns = answer.retry_after_ns};
+        result = (struct dfs_client_result){
+            .status = answer.status, .reason = answer.reason, .retry_after_ns = answer.retry_after_ns};
         dfs_client_say(detail, "%s", answer.words);
     } else if (in->number != small->kind->reply) {
         result = (struct dfs_client_result){.status = DFS_BAD_REQUEST};
@@ -137,7 +139,18 @@ static void small_answered(struct client_request *request, const struct dfs_inco
         }
         if (is_made && result.status == DFS_OK)
             result.item = &made->item;
-        if (words.count > 0)
+        if (dfs_peer_is_previous(small->client->session.version))
+            result.reason = dfs_previous_reason(result.status, words);
+        else if (is_made)
+            result.reason = made->reason;
+        else
+            result.reason = changed->reason;
+        if (!is_made) { /* a caller may keep only the message */
+            with_reason = *changed;
+            with_reason.reason = result.reason;
+            result.message = &with_reason;
+        }
+        if (words.count > 0 && result.reason != DFS_REASON_PLAIN)
             dfs_client_say(detail, "%.*s", (int)words.count, words.at);
         else
             dfs_client_say(detail, "%s", dfs_status_words(result.status));

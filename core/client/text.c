@@ -30,6 +30,20 @@ void dfs_client_append(char words[CLIENT_WORDS_BYTES], const char *text, size_t 
     words[have + count] = '\0';
 }
 
+size_t dfs_client_join(char ret_words[CLIENT_WORDS_BYTES], const char *verb, const char *subject, const char *sentence)
+{
+    ret_words[0] = '\0';
+    dfs_client_append(ret_words, verb, CLIENT_WORDS_BYTES);
+    if (subject[0] != '\0')
+        dfs_client_append(ret_words, " ", CLIENT_WORDS_BYTES);
+    dfs_client_append(ret_words, subject, CLIENT_PATH_SAID_BYTES);
+    dfs_client_append(ret_words, ": ", CLIENT_WORDS_BYTES);
+    const size_t head_bytes = strlen(ret_words);
+
+    dfs_client_append(ret_words, sentence, CLIENT_WORDS_BYTES);
+    return head_bytes;
+}
+
 char *dfs_client_copy_text(const char *text)
 {
     const size_t bytes = strlen(text) + 1;
@@ -60,7 +74,7 @@ bool dfs_client_is_status(const struct dfs_incoming *in, struct client_status *r
 {
     ret_status->status = DFS_OK;
     ret_status->retry_after_ns = 0;
-    ret_status->outage = 0;
+    ret_status->reason = DFS_REASON_NONE;
     ret_status->words[0] = '\0';
     if (in->number != DFS_MSG_STATUS)
         return false;
@@ -68,8 +82,8 @@ bool dfs_client_is_status(const struct dfs_incoming *in, struct client_status *r
 
     ret_status->status = (enum dfs_status)m->status;
     ret_status->retry_after_ns = m->retry_after_ns;
-    ret_status->outage = m->outage;
-    if (m->words.count > 0)
+    ret_status->reason = m->reason;
+    if (m->words.count > 0 && m->reason != DFS_REASON_PLAIN)
         dfs_client_append(ret_status->words, m->words.at, m->words.count);
     else
         dfs_client_append(ret_status->words, dfs_status_words(ret_status->status), CLIENT_WORDS_BYTES);

@@ -20,6 +20,9 @@ const char *dfs_client_say(char words[CLIENT_WORDS_BYTES], const char *format, .
 /* Appends at most `max` bytes of `text` to `words`, as far as there is room. Successful operations use it, because printf takes longer than a message. */
 void dfs_client_append(char words[CLIENT_WORDS_BYTES], const char *text, size_t max);
 
+/* Writes "VERB SUBJECT: SENTENCE", and returns where the sentence begins. The subject may be empty. */
+size_t dfs_client_join(char ret_words[CLIENT_WORDS_BYTES], const char *verb, const char *subject, const char *sentence);
+
 char *dfs_client_copy_text(const char *text); /* the caller frees it with dfs_free */
 
 const char *dfs_client_path_fault(const char *path);
@@ -29,7 +32,7 @@ const char *dfs_client_login_fault(const char *user, const char *password);
 struct client_status {
     enum dfs_status status;
     dfs_duration_ns retry_after_ns;
-    uint8_t outage; /* enum dfs_outage */
+    enum dfs_reason reason;
     char words[CLIENT_WORDS_BYTES];
 };
 bool dfs_client_is_status(const struct dfs_incoming *in, struct client_status *ret_status);

@@ -150,12 +150,12 @@ static bool refuse_join(struct dfs_meta *meta, struct meta_peer *peer, const str
     return true;
 }
 
-static enum dfs_outage outage_of_phase(const struct dfs_meta *meta)
+static enum dfs_reason outage_of_phase(const struct dfs_meta *meta)
 {
-    return meta->phase == META_FAILED ? DFS_OUTAGE_WITH_REMEDY : DFS_OUTAGE_NOT_SERVING;
+    return meta->phase == META_FAILED ? DFS_REASON_WITH_REMEDY : DFS_REASON_NOT_SERVING;
 }
 
-static void send_outage(struct meta_peer *peer, uint32_t request, enum dfs_outage outage, const char *words)
+static void send_outage(struct meta_peer *peer, uint32_t request, enum dfs_reason outage, const char *words)
 {
     const struct dfs_m_status answer = meta_outage_status(outage, words);
 
@@ -163,17 +163,17 @@ static void send_outage(struct meta_peer *peer, uint32_t request, enum dfs_outag
 }
 
 /* The address in the text is for people. */
-enum dfs_outage meta_dispatch_outage(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
+enum dfs_reason meta_dispatch_outage(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
 {
     const struct meta_r_term *term = &meta->lead->term;
     char leader[DFS_HOST_TEXT_BYTES];
     const char *obstacle = meta_servers_obstacle(meta);
-    enum dfs_outage outage = DFS_OUTAGE_WITH_REMEDY;
+    enum dfs_reason outage = DFS_REASON_WITH_REMEDY;
 
     if (obstacle != NULL) {
         (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX, "%s", obstacle);
     } else if (meta_standby_is_cut_off(meta)) {
-        outage = DFS_OUTAGE_NO_JOURNAL;
+        outage = DFS_REASON_NO_JOURNAL;
         (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX, "the shared journal is unavailable");
     } else if (meta->journal->is_ahead) {
         (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX, "etcd has lost data; %s", META_REMEDY_RECOVER);
@@ -185,7 +185,7 @@ enum dfs_outage meta_dispatch_outage(const struct dfs_meta *meta, char ret_words
         outage = outage_of_phase(meta);
         (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX, "%s, and there is no leader yet", why_unavailable(meta));
     } else {
-        outage = DFS_OUTAGE_OTHER_LEADER;
+        outage = DFS_REASON_OTHER_LEADER;
         (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX, "%s; the leader is at %s", why_unavailable(meta),
                        dfs_addr_text(&term->addr, leader));
     }
@@ -196,7 +196,7 @@ enum dfs_outage meta_dispatch_outage(const struct dfs_meta *meta, char ret_words
 static void point_to_leader(struct dfs_meta *meta, struct meta_peer *peer, const struct dfs_incoming *in)
 {
     char words[DFS_WORDS_BYTES_MAX];
-    const enum dfs_outage outage = meta_dispatch_outage(meta, words);
+    const enum dfs_reason outage = meta_dispatch_outage(meta, words);
 
     if (in->number == DFS_MSG_HELLO || in->number == DFS_MSG_JOIN)
         meta_discovery_send(meta, peer);

@@ -147,12 +147,12 @@ bool dfs_meta_is_waiting(const struct dfs_meta *meta, char ret_words[DFS_STATUS_
     if (meta->phase >= META_SERVING)
         return false;
     if (!meta_lead_is_alone(meta->lead)) {
-        const enum dfs_outage outage = meta_dispatch_outage(meta, words);
+        const enum dfs_reason outage = meta_dispatch_outage(meta, words);
 
         detail = meta_standby_trouble(meta);
-        if (outage == DFS_OUTAGE_OTHER_LEADER && meta->phase == META_FOLLOWING && detail[0] == '\0')
+        if (outage == DFS_REASON_OTHER_LEADER && meta->phase == META_FOLLOWING && detail[0] == '\0')
             return false;
-        if (outage == DFS_OUTAGE_WITH_REMEDY)
+        if (outage == DFS_REASON_WITH_REMEDY)
             detail = "";
     } else if (meta->phase == META_OPENING) {
         (void)snprintf(words, sizeof words, "it is waiting for its first write to the metadata disk");

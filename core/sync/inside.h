@@ -105,6 +105,7 @@ struct sync_job {
     uint32_t steps_count, catches; /* a bit for each step */
     bool is_waiting;
     enum dfs_status status;
+    enum dfs_reason reason; /* of the latest answer */
     char *words;
     dfs_time_ns began, wakes_at; /* DFS_NEVER: it waits for its children, and is not busy */
 

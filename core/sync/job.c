@@ -132,6 +132,7 @@ void sync_ignore_missing(struct sync_job *job)
 void sync_fail(struct sync_job *job, enum dfs_status status, const char *words)
 {
     job->status = status;
+    job->reason = DFS_REASON_NONE;
     sync_set_text(&job->words, words != NULL ? words : "", "");
 }
 
@@ -218,6 +219,7 @@ void dfs_sync_answer(struct dfs_sync *sync, uint64_t id, const struct dfs_client
 {
     struct sync_job *job = answered(sync, id, result->status, result->words);
 
+    job->reason = result->reason;
     if (result->status == DFS_OK && job->take != NULL)
         job->take(job, result);
 }
@@ -274,5 +276,6 @@ void sync_report(const struct sync_job *job, enum dfs_sync_news news, enum dfs_s
     sync->view.counts[news]++;
     sync->host.report(sync->host.ctx,
                       &(struct dfs_sync_report){news, job->path, job->at[DFS_SOURCE], job->at[DFS_TARGET], job->differs,
-                                                status, words, job->stored, job->replicas, sync->now - job->began});
+                                                status, job->reason, words, job->stored, job->replicas,
+                                                sync->now - job->began});
 }

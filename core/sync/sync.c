@@ -15,7 +15,7 @@ static void take_tick(struct sync_job *job, const struct dfs_client_result *resu
 
     *(job->side == DFS_SOURCE ? &job->sync->temporary_tick : &job->sync->view.undo_tick) = changed->version;
     job->sync->listing.after = changed->version - 1;
-    if (!dfs_text_equal(changed->words, dfs_text_of(dfs_status_words(DFS_OK))))
+    if (result->reason == DFS_REASON_WARNING)
         sync_report(job, DFS_SYNC_WARNING, DFS_OK, "a mount with --write-behind has not stored its changes within 5 s");
 }
 

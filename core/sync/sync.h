@@ -124,6 +124,7 @@ struct dfs_sync_report {
     const struct dfs_tree_entry *target; /* as it was */
     unsigned differs;
     enum dfs_status status;
+    enum dfs_reason reason;
     const char *words;
     struct dfs_w_item stored; /* in a cluster; without texts */
     uint8_t replicas;         /* durable ones of `stored` */

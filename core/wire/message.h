@@ -11,6 +11,7 @@
 #include "core/base/cursor.h"
 #include "core/base/status.h"
 #include "core/env/env.h"
+#include "core/wire/reason.h"
 #include "core/wire/schema.h"
 
 /* A view of UTF-8 bytes, not terminated. */

@@ -6,6 +6,20 @@
 /* Programs of 0.6 compare this text. */
 #define KNOWS_HELLO_2 "metadata knows HELLO_2"
 
+/* Programs of 0.6 compare these texts too, so the metadata server must send them as long as it serves those. */
+static const struct {
+    enum dfs_status status;
+    enum dfs_reason reason;
+    const char *words;
+} reasons[] = {
+    {DFS_OK, DFS_REASON_NONE, "done"},
+    {DFS_NOT_EMPTY, DFS_REASON_PLAIN, "directory not empty"},
+    {DFS_DENIED, DFS_REASON_REMOVED,
+     "this data server was removed from the cluster; to add it again with its blocks, run dfs join on this host"},
+    {DFS_DENIED, DFS_REASON_REMOVED,
+     "this data server was removed from the cluster, and its certificate is revoked; erase its disk before reuse"},
+};
+
 bool dfs_peer_is_previous(uint16_t version)
 {
     return version == DFS_PROTOCOL_PREVIOUS;
@@ -39,6 +53,21 @@ bool dfs_previous_redirect_at_meta(struct dfs_link *link, uint32_t request, cons
     if (!hello->is_extended)
         dfs_link_send_status(link, request, DFS_OK, KNOWS_HELLO_2);
     return !hello->is_extended;
+}
+
+bool dfs_previous_lacks_reasons(uint16_t version)
+{
+    return version <= DFS_PROTOCOL_PREVIOUS;
+}
+
+enum dfs_reason dfs_previous_reason(enum dfs_status status, struct dfs_text words)
+{
+    for (size_t i = 0; i < sizeof reasons / sizeof reasons[0]; i++)
+        if (reasons[i].status == status && dfs_text_equal(words, dfs_text_of(reasons[i].words)))
+            return reasons[i].reason;
+    if (status == DFS_OK && words.count > 0)
+        return DFS_REASON_WARNING;
+    return DFS_REASON_NONE;
 }
 
 bool dfs_previous_lacks_extents(uint32_t features)

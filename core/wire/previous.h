@@ -26,6 +26,11 @@ uint16_t dfs_previous_version_at_meta(const struct dfs_link *link, const struct 
  * This reply makes them offer their version again. false: it is another HELLO, and nothing was sent. */
 bool dfs_previous_redirect_at_meta(struct dfs_link *link, uint32_t request, const struct dfs_m_hello *hello);
 
+/* Whether a peer with this version gets the first encodings of STATUS and CHANGED. 0.6 does not know CHANGED_2. */
+bool dfs_previous_lacks_reasons(uint16_t version);
+/* The reason that a metadata server of 0.6 expresses by these words. */
+enum dfs_reason dfs_previous_reason(enum dfs_status status, struct dfs_text words);
+
 /* Whether these are the features of a leader of 0.6 that was created without extents. A mount could lose what it
  * accepts there. */
 bool dfs_previous_lacks_extents(uint32_t features);

@@ -12,8 +12,8 @@
  * Some messages below 100 have more fields in a second encoding with its own frame type (EXTENDED). Such a message
  * still has one number and one struct, with the fields of both encodings. Its member `is_extended` selects the encoding
  * when it is sent, and is set when it is decoded; fields that the encoding lacks are not sent, and decode as zero. The
- * choice has a meaning for STATUS, PUT_PLAN, PUT_PLACED, BLOCK_READ, BLOCK_DATA, COPY, VERIFY and VERIFY_DONE. All
- * others are sent in the second encoding.
+ * choice has a meaning for STATUS, CHANGED, PUT_PLAN, PUT_PLACED, BLOCK_READ, BLOCK_DATA, COPY, VERIFY and VERIFY_DONE.
+ * All others are sent in the second encoding.
  *
  * HELLO_2 and JOIN_2 offer a range of versions; WELCOME and JOINED_2 name the one that both sides use (version.h).
  *
@@ -115,7 +115,7 @@
     REPLY(44, EXPLAIN_PAGE, explain_page, ONE, "The repair status of a file's blocks.") \
     REQUEST(45, DRAIN, drain, ONE, "An operator starts or stops draining a data server.", \
             STATUS, INTENT, DFS_ONCE, "drain") \
-    REPLY(46, CHANGED, changed, ONE, "The outcome of a move, removal, restore or other change.") \
+    REPLY(46, CHANGED, changed, BOTH, "The outcome of a move, removal, restore or other change.") \
     REQUEST(47, HEALTH, health, BOTH, "An operator requests the status of the cluster.", \
             HEALTH_DONE, ADMIN, DFS_QUIET | DFS_FROM_STANDBY, "status") \
     REPLY(48, HEALTH_DONE, health_done, BOTH, "The status of the cluster.") \
@@ -312,7 +312,7 @@
     /* Reads during inventories */ \
     MESSAGE(217, LOCATE, locate, ONE, "A new leader asks a data server about blocks that readers are waiting for.") \
     MESSAGE(218, LOCATED, located, ONE, "A data server lists which of those blocks it has.") \
-    EXTENDED(219, STATUS_2, STATUS, status, SUBSET, "The metadata server tells a client why it is unavailable.") \
+    EXTENDED(219, STATUS_2, STATUS, status, SUBSET, "The metadata server replies with a reason that programs act on.") \
     REQUEST(220, TRUNCATING, truncating, ONE, "A mount announces that it has truncated a file, and will commit that later.", \
             STATUS, INTENT, DFS_QUIET, "announce truncation") \
     REQUEST(221, MOUNT_DEFAULTS, mount_defaults, ONE, "A mount that starts asks which options the cluster sets for it.", \
@@ -415,7 +415,8 @@
             CHANGED, INTENT, DFS_ONCE | DFS_QUIET, "set the versioning of") \
     /* Unfinished files */ \
     REQUEST(281, FINISH, finish, ONE, "A mount reports that the writer of a new content has closed or synced the file.", \
-            STATUS, INTENT, DFS_QUIET, "finish")
+            STATUS, INTENT, DFS_QUIET, "finish") \
+    EXTENDED(282, CHANGED_2, CHANGED, changed, SUBSET, "The outcome of a change, with a reason that programs act on.")
 
 /* The flags of a REQUEST. */
 #define DFS_ONCE 1u         /* the client draws the field `operation`, so that a retry is not applied twice */

@@ -38,6 +38,8 @@ static void on_answer(void *ctx, uint64_t id, const void *answer)
     assert_int_equal(kept->count, 0);
     *kept = (struct rig_result){.count = 1,
                                 .status = result->status,
+                                .head_bytes = result->head_bytes,
+                                .reason = result->reason,
                                 .number = result->number,
                                 .bytes = result->bytes,
                                 .may_be_committed = result->may_be_committed,

@@ -90,6 +90,8 @@ struct rig_result {
     unsigned count; /* number of answers: must be one */
     enum dfs_status status;
     char words[512];
+    size_t head_bytes;
+    enum dfs_reason reason;
     uint32_t number;
     uint64_t bytes;
     uint64_t version;

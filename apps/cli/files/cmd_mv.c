@@ -1,6 +1,8 @@
 /* dfs mv: renames files and directories, or moves them into a directory. */
 #include "apps/cli/files/beside.h"
 #include "apps/cli/files/paths.h"
+#include "apps/cli/sync/remote.h"
+#include "apps/lib/inside.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -30,6 +32,15 @@ static void warn_of_target(struct cli_session *session, const char *path, bool h
         beside_check_directory(session, path);
 }
 
+/* The server has words of its own if snapshots keep the target. */
+static void on_renamed(void *ctx, struct dfs_result *result)
+{
+    if (result->fault.status == DFS_NOT_EMPTY && lib_reason(result) == DFS_REASON_PLAIN)
+        (void)lib_fault(&result->fault, DFS_NOT_EMPTY,
+                        "the target is a directory that is not empty; to move into it, end it with /");
+    cli_job_done(ctx, result);
+}
+
 /* A file and a directory can have the same path. The file is meant unless `is_directory`. */
 static enum dfs_status move(struct cli *cli, const struct mv *mv, struct transfer_file *one, bool is_directory)
 {
@@ -47,16 +58,12 @@ static enum dfs_status move(struct cli *cli, const struct mv *mv, struct transfe
         struct cli_job rename = {.is_done = false};
         const bool replaces = cli_session_find_folder(session, one->path).status == DFS_OK;
 
-        rename.id = dfs_start_rename(session->dfs, one->local, one->path, mv->if_absent, cli_job_done, &rename);
+        rename.id = dfs_start_rename(session->dfs, one->local, one->path, mv->if_absent, on_renamed, &rename);
         cli_session_wait(session, &rename);
         if (rename.result.fault.status == DFS_OK && strcmp(one->local, one->path) != 0)
             warn_of_target(session, one->path, replaces);
         job = rename;
     }
-    if (job.result.fault.status == DFS_NOT_EMPTY &&
-        strstr(job.result.fault.words, dfs_status_words(DFS_NOT_EMPTY)) != nullptr)
-        return cli_fail(what, DFS_NOT_EMPTY,
-                        "the target is a directory that is not empty; to move into it, end it with /");
     const enum dfs_status status = cli_session_end(session, &job, what);
 
     if (status == DFS_OK && cli->json)
@@ -104,8 +111,10 @@ static enum dfs_status move_all(struct cli *cli, struct mv *mv, const char *dire
         if (found.status == DFS_NOT_FOUND)
             return cli_bad_usage(cli, "the target \"%s\" is not a directory; to create it, end it with /",
                                  dfs_quote_text(directory).text);
-        if (found.status != DFS_OK)
-            return cli_fail("MOVE", found.status, found.words);
+        if (found.status != DFS_OK) {
+            (void)fault_set(found.status, "%s", found.words);
+            return fault_report("MOVE", directory);
+        }
     }
     for (size_t i = 0; i < count; i++) {
         if (cli->session.interrupts > 0)

@@ -3,6 +3,7 @@
 #include "apps/cli/files/link.h"
 #include "apps/cli/files/paths.h"
 #include "apps/common/os/mode.h"
+#include "apps/lib/inside.h"
 #include "net_real/os.h"
 
 #include <stdio.h>
@@ -79,11 +80,10 @@ CLI_COMMAND_WITH(mkdir, make_folders, mkdir, mkdir_options, .required = {"argume
 
 /* dfs rmdir -------------------------------------------------------------------------------------------------------- */
 
-/* The server gives a reason of its own if snapshots keep the directory. */
+/* The server has words of its own if snapshots keep the directory. */
 static void on_rmdir(void *ctx, struct dfs_result *result)
 {
-    if (result->fault.status == DFS_NOT_EMPTY &&
-        strstr(result->fault.words, dfs_status_words(DFS_NOT_EMPTY)) != nullptr)
+    if (result->fault.status == DFS_NOT_EMPTY && lib_reason(result) == DFS_REASON_PLAIN)
         result->fault =
             (struct dfs_fault){.status = DFS_NOT_EMPTY,
                                .words = "the directory is not empty; use dfs rm -r to remove it with its contents"};

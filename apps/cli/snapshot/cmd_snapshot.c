@@ -48,7 +48,7 @@ static void print_change(const struct cli *cli, const struct order *order, const
 {
     char shown[2][CLI_SHOWN_BYTES];
 
-    if (changed->words.count > 0 && strcmp(changed->words.at, dfs_status_words(DFS_OK)) != 0)
+    if (changed->reason == DFS_REASON_WARNING)
         (void)fprintf(stderr, "dfs: warning: %s\n", cli_shown(changed->words.at, shown[0]));
     if (cli->json)
         cli_print_json(json_pack("{s:s, s:s, s:o*}", "path", order->folder, "name", order->name, "tick",

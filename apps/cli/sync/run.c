@@ -57,10 +57,13 @@ static void on_success(void *ctx, const struct dfs_client_result *result)
 static void on_done(void *ctx, struct dfs_result *result)
 {
     struct call *call = ctx;
-    const struct dfs_client_result failure = {.status = result->fault.status,
-                                              .words = result->local_error == DFS_LOCAL_CHANGED ? TREE_CHANGED_WORDS
-                                                                                                : result->fault.words};
+    struct dfs_client_result failure = {.status = result->fault.status, .words = result->fault.words};
 
+    if (result->local_error == DFS_LOCAL_CHANGED) {
+        failure.reason = DFS_REASON_SOURCE_CHANGED;
+        failure.words = "it changed while it was being read, and was not stored; retry, or use --growing if it is only "
+                        "appended to";
+    }
     if (!call->is_answered)
         dfs_sync_answer(call->host->sync, call->id, &failure);
     if (call->data.is_upload && call->data.descriptor >= 0)

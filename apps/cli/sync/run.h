@@ -7,9 +7,6 @@
 /* Ends the name of a mirror's copy that has omissions. */
 #define TREE_INCOMPLETE ".incomplete"
 
-#define TREE_CHANGED_WORDS \
-    "it changed while it was being read, and was not stored; retry, or use --growing if it is only appended to"
-
 struct tree_run {
     struct dfs_sync_policy policy;
     struct remote remote; /* the sessions of the first and the second site */

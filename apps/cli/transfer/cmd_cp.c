@@ -76,8 +76,10 @@ static enum dfs_status add_any(struct cp *cp, char *typed, const char *target)
 
     if (found.status == DFS_NOT_FOUND && dfs_tree_is_directory(typed))
         return cli_fail("COPY", found.status, "the source does not exist");
-    if (found.status != DFS_OK && (is_out_of_reach(found.status) || dfs_tree_is_directory(typed)))
-        return cli_fail("COPY", found.status, found.words);
+    if (found.status != DFS_OK && (is_out_of_reach(found.status) || dfs_tree_is_directory(typed))) {
+        (void)fault_set(found.status, "%s", found.words);
+        return fault_report("COPY", path);
+    }
     if (found.status != DFS_OK)
         return add_file(cp, typed, target);
     if (is_contents || path[0] == '\0')

@@ -300,7 +300,7 @@ static void entry_done(struct tree_run *run, const struct dfs_sync_report *repor
         put->devices.count++;
     } else if (report->news == DFS_SYNC_OMITTED) {
         put->outcomes.failed++;
-        put->outcomes.changed += strcmp(report->words, TREE_CHANGED_WORDS) == 0;
+        put->outcomes.changed += report->reason == DFS_REASON_SOURCE_CHANGED;
     } else if (report->news <= DFS_SYNC_MODIFIED && kind != DFS_KIND_FOLDER && dfs_output_is_open()) {
         put->outcomes.done++;
         print_file(put, dfs_tree_path(run->shown, report->path, path), &result, report->took_ns / DFS_MILLISECONDS);

@@ -124,24 +124,20 @@ struct change {
     uint64_t *versions;    /* the numbers in the answers, in the same order */
 };
 
-/* A success with words of its own is a warning of the metadata server. */
 static void take_changed(void *ctx, const struct dfs_client_result *result)
 {
     const struct transfer_job *job = ctx;
     const struct change *change = job->ctx;
     const struct dfs_m_changed *answer = result->message;
-    const char *usual = dfs_status_words(DFS_OK);
 
     if (result->status != DFS_OK || result->number != DFS_MSG_CHANGED)
         return;
     change->versions[job->file - change->files.files] = answer->version;
-    if (answer->words.count > 0 &&
-        (answer->words.count != strlen(usual) || memcmp(answer->words.at, usual, answer->words.count) != 0)) {
-        char words[DFS_WORDS_BYTES_MAX + 1];
+    if (result->reason == DFS_REASON_WARNING) {
         char shown[2][CLI_SHOWN_BYTES];
 
-        (void)snprintf(words, sizeof words, "%.*s", (int)answer->words.count, answer->words.at);
-        (void)fprintf(stderr, "dfs: %s: %s\n", cli_shown(job->what, shown[0]), cli_shown(words, shown[1]));
+        (void)fprintf(stderr, "dfs: %s: %s\n", cli_shown(job->what, shown[0]),
+                      cli_shown(result->words + result->head_bytes, shown[1]));
     }
 }
 

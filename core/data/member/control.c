@@ -2,7 +2,7 @@
 
 #include "core/base/assert.h"
 #include "core/env/marks.h"
-#include "core/wire/version.h"
+#include "core/wire/previous.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -496,17 +496,18 @@ static bool ends_membership(enum dfs_status status)
            status == DFS_STORE_LOST;
 }
 
-/* The refusal as a constant, if it says that this server was removed; otherwise NULL. */
-static const char *removal_in(const char *words)
-{
-    if (strcmp(words, DFS_WORDS_REMOVED) == 0)
-        return DFS_WORDS_REMOVED;
-    return strcmp(words, DFS_WORDS_REVOKED) == 0 ? DFS_WORDS_REVOKED : NULL;
-}
-
 bool data_control_is_removed(const struct data_control *control)
 {
-    return control->failure == DFS_SUPERSEDED && removal_in(control->failure_words) != NULL;
+    return control->failure == DFS_SUPERSEDED && control->is_removed;
+}
+
+/* A revocation ends a running server with a failure instead, as in every release. Its next start is then turned away. */
+static bool is_removal(const struct dfs_m_status *message)
+{
+    /* Before JOINED, only the encoding shows whether the metadata server sends reasons. */
+    if (message->is_extended)
+        return message->reason == DFS_REASON_REMOVED;
+    return dfs_previous_reason(message->status, message->words) == DFS_REASON_REMOVED;
 }
 
 /*
@@ -514,12 +515,16 @@ bool data_control_is_removed(const struct data_control *control)
  * Everything else may be the fault of the other side (an older copy of the journal, another cluster's address) and be
  * mended there.
  */
-static void refused(struct data_control *control, enum dfs_status status, const char *words, const char *why)
+static void refused(struct data_control *control, enum dfs_status status, bool is_removed, const char *words,
+                    const char *why)
 {
     char reason[DFS_WORDS_BYTES_MAX];
-    /* A revocation ends a running server with a failure, as in every release. Its next start is then turned away. */
-    const char *removal = status == DFS_DENIED ? removal_in(words) : NULL;
+    const char *removal = nullptr;
 
+    if (is_removed) {
+        control->is_removed = true;
+        removal = strcpy(control->removal, words);
+    }
     if (status == DFS_SUPERSEDED || removal != NULL) {
         control->attempts += control->phase == DATA_NODE_JOINING;
         data_control_stop(control, DFS_SUPERSEDED, removal, why);
@@ -558,7 +563,7 @@ void data_on_status(struct data_control *control, struct data_peer *peer, const 
     case DATA_NODE_JOINING:
     case DATA_NODE_RESUMING:
         if (in->request == control->request || in->request == 0)
-            refused(control, status, words, "status");
+            refused(control, status, is_removal(message), words, "status");
         return;
     case DATA_NODE_REPORTING:
     case DATA_NODE_SERVING:
@@ -567,7 +572,7 @@ void data_on_status(struct data_control *control, struct data_peer *peer, const 
         else if (in->request != 0 && !ends_membership(status))
             inventory_answered(control, in->request, status);
         else if (status != DFS_OK)
-            refused(control, status, words, "status");
+            refused(control, status, is_removal(message), words, "status");
         return;
     case DATA_NODE_LOADING:
     case DATA_NODE_WAITING:
@@ -661,7 +666,7 @@ void data_on_resumed(struct data_control *control, struct data_peer *peer, const
     }
     if (message->status != DFS_OK) {
         control->attempts = 0; /* metadata is there: it is asked to join soon */
-        refused(control, (enum dfs_status)message->status, dfs_status_words((enum dfs_status)message->status),
+        refused(control, (enum dfs_status)message->status, false, dfs_status_words((enum dfs_status)message->status),
                 "resumed");
         return;
     }

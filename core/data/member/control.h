@@ -61,6 +61,8 @@ struct data_control {
     struct dfs_trouble trouble; /* why this server is no member */
     enum dfs_status failure;    /* STOPPED: why */
     const char *failure_words;
+    bool is_removed;                   /* from the cluster */
+    char removal[DFS_WORDS_BYTES_MAX]; /* then `failure_words` points here */
 
     uint32_t leave_request;
     bool leave_said; /* metadata has answered LEAVE, or cannot be told */

@@ -345,7 +345,7 @@ static void check(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reques
     }
     meta_peer_enter(meta, peer, META_PEER_STRANGER, why);
     struct dfs_m_status answer =
-        meta_outage_status(DFS_OUTAGE_NO_KEYS, "still waiting for the auth server's public keys");
+        meta_outage_status(DFS_REASON_NO_KEYS, "still waiting for the auth server's public keys");
 
     answer.retry_after_ns = KEYS_PAUSE_NS;
     meta_reply(meta, peer, request, DFS_MSG_STATUS, &answer);

@@ -19,20 +19,22 @@ struct meta_intent meta_intent_explain(struct dfs_m_explain *body)
     return (struct meta_intent){.target = {.path = &body->path, .modes = "r", .past = META_ALSO_PAST}};
 }
 
-static void suggest_starting(const struct dfs_meta *meta, meta_block_no block, struct dfs_w_explain_block *explain)
+static bool suggest_starting(const struct dfs_meta *meta, meta_block_no block, struct dfs_w_explain_block *explain)
 {
-    if (meta->repair->settled && meta_blockmap_block(meta->map, block)->queue == META_QUEUE_UNPLACED &&
-        meta->nodes->count - meta->nodes->forgotten > meta_nodes_present(meta->nodes))
+    const bool is_stuck = meta->repair->settled &&
+                          meta_blockmap_block(meta->map, block)->queue == META_QUEUE_UNPLACED &&
+                          meta->nodes->count - meta->nodes->forgotten > meta_nodes_present(meta->nodes);
+
+    if (is_stuck)
         explain->why = explain->queue =
             dfs_text_of("no data server can accept a replica: start those that are down, add one, or free some space");
+    return is_stuck;
 }
 
 /* Repair has nothing to do while it expects stopped servers back. */
 static void mention_stopped(const struct meta_margin *margin, struct dfs_w_explain_block *explain)
 {
-    const bool is_idle = dfs_text_equal(explain->why, dfs_text_of(meta_queue_words(META_QUEUE_NONE)));
-
-    if (is_idle && margin->access == META_ACCESS_NONE)
+    if (margin->access == META_ACCESS_NONE)
         explain->why = explain->queue =
             dfs_text_of("unreadable until its stopped data servers start; see dfs node list");
 }
@@ -71,9 +73,10 @@ struct meta_result meta_on_explain(struct dfs_meta *meta, struct meta_request *r
         explain->index = i;
         explain->copies = margin.available;
         explain->wanted = version->file.copies_wanted;
-        meta_block_explain(meta, meta_version_block(meta, version, i), explain);
-        suggest_starting(meta, meta_version_block(meta, version, i), explain);
-        mention_stopped(&margin, explain);
+        const bool is_idle = meta_block_explain(meta, meta_version_block(meta, version, i), explain);
+
+        if (!suggest_starting(meta, meta_version_block(meta, version, i), explain) && is_idle)
+            mention_stopped(&margin, explain);
         mention_shards(meta, margin.shards, explain);
     }
     page.more = i < meta_version_blocks(meta, version);

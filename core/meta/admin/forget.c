@@ -64,7 +64,7 @@ static void forget(struct dfs_meta *meta, struct meta_node *node, const struct d
     struct meta_r_server record;
 
     if (revoke && node->control.peer != NULL)
-        meta_send_status(meta, node->control.peer, 0, DFS_SUPERSEDED, DFS_WORDS_REVOKED);
+        meta_send_status(meta, node->control.peer, 0, DFS_SUPERSEDED, META_WORDS_REVOKED);
     if (node->state != DFS_NODE_EVICTED) {
         node->member.present = false;
         meta_member_refresh(meta, node, "forget");

@@ -96,6 +96,16 @@ static bool refuse_read_only(struct dfs_meta *meta, const struct meta_request *r
 }
 
 /* Finds the session and the targets. A change that was made before they went is still answered as it was then. */
+/* An outcome does not keep the words of its reply. These take their place, so that a retry gets the same reason. */
+static const char *words_again(const struct meta_outcome *earlier)
+{
+    if (earlier->has_words == 0)
+        return nullptr;
+    if (earlier->status == DFS_OK)
+        return "done, but the text of a warning was lost with the first reply; check the result";
+    return dfs_status_words(earlier->status);
+}
+
 static bool resolve(struct dfs_meta *meta, struct meta_request *request)
 {
     enum dfs_status status = find_session(meta, request);
@@ -105,11 +115,11 @@ static bool resolve(struct dfs_meta *meta, struct meta_request *request)
     if (status == DFS_OK)
         return true;
     if (request->earlier != NULL)
-        return finish(meta, request, meta_status(request->earlier->status, NULL));
+        return finish(meta, request, meta_status(request->earlier->status, words_again(request->earlier)));
     if (status == DFS_READ_ONLY)
         return refuse_read_only(meta, request, DFS_READ_ONLY_WORDS);
     if (request->intent.operation != NULL)
-        meta_outcome_refused(meta, request->intent.operation, status, 0);
+        meta_outcome_refused(meta, request->intent.operation, status);
     if (status == DFS_DENIED)
         return refuse(meta, request, status, "the session belongs to another account or certificate");
     return refuse(meta, request, status, status == DFS_TOO_LARGE ? "a path must not exceed 1024 bytes" : NULL);
@@ -163,6 +173,7 @@ static bool replay(struct dfs_meta *meta, const struct meta_request *request)
     const struct meta_target *shown = request->intent.to.is_in_reply ? &request->intent.to : &request->intent.target;
     struct meta_result result = {.status = request->earlier->status, .version = request->earlier->version};
 
+    result.words = words_again(request->earlier);
     if (shown->is_in_reply && result.status == DFS_OK)
         result.found = meta_find_for(meta, 0, 0, *shown->path, shown->kind);
     return finish(meta, request, result);

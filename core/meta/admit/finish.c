@@ -28,11 +28,9 @@ void meta_change_outcome(struct dfs_meta *meta, const struct dfs_id *operation, 
     meta_append(meta, META_RECORD_OUTCOME, &outcome);
 }
 
-void meta_outcome_refused(struct dfs_meta *meta, const struct dfs_id *operation, enum dfs_status status,
-                          uint64_t version)
+void meta_outcome_refused(struct dfs_meta *meta, const struct dfs_id *operation, enum dfs_status status)
 {
-    meta_outcomes_add(meta->outcomes,
-                      &(struct meta_outcome){.operation = *operation, .status = (uint8_t)status, .version = version});
+    meta_outcomes_add(meta->outcomes, &(struct meta_outcome){.operation = *operation, .status = (uint8_t)status});
 }
 
 static void send_made(struct dfs_meta *meta, const struct meta_request *request, const struct meta_result *result,
@@ -41,6 +39,7 @@ static void send_made(struct dfs_meta *meta, const struct meta_request *request,
     const struct meta_version *left = result->unlinked != 0 ? meta_namespace_entry(meta->ns, result->unlinked) : NULL;
     struct dfs_m_made made = {.status = (uint8_t)result->status,
                               .words = words,
+                              .reason = meta_reason_of(result->status, result->words),
                               .lease = result->lease,
                               .unlinked = result->unlinked,
                               .names_left = left != NULL ? (uint16_t)meta_inode_names(meta->ns, left) : 0,
@@ -58,17 +57,35 @@ static void send_made(struct dfs_meta *meta, const struct meta_request *request,
     (void)meta_answer(meta, request, &made);
 }
 
+static void send_changed(struct dfs_meta *meta, const struct meta_request *request, const struct meta_result *result,
+                         struct dfs_text words)
+{
+    const struct dfs_m_changed changed = {.is_extended = !dfs_previous_lacks_reasons(request->peer->version),
+                                          .status = (uint8_t)result->status,
+                                          .version = result->version,
+                                          .words = words,
+                                          .reason = meta_reason_of(result->status, result->words)};
+
+    (void)meta_answer(meta, request, &changed);
+}
+
 static void record(struct dfs_meta *meta, const struct meta_request *request, const struct meta_result *result)
 {
     const struct dfs_id *operation = request->intent.operation;
+    const bool has_words = result->words != nullptr;
 
     DFS_ASSERT(!result->is_applied || (result->status == DFS_OK && request->earlier == NULL));
     if (operation == NULL || request->earlier != NULL)
         return;
     if (result->is_applied)
-        meta_change_outcome(meta, operation, result->version);
+        meta_append(meta, META_RECORD_OUTCOME,
+                    &(struct meta_r_outcome){
+                        .operation = *operation, .version = result->version, .replicas_durable = has_words});
     else if (result->status != DFS_UNAVAILABLE) /* which the client retries */
-        meta_outcome_refused(meta, operation, result->status, result->version);
+        meta_outcomes_add(meta->outcomes, &(struct meta_outcome){.operation = *operation,
+                                                                 .status = (uint8_t)result->status,
+                                                                 .version = result->version,
+                                                                 .has_words = has_words});
     meta->counters.changes += result->is_applied;
 }
 
@@ -85,7 +102,7 @@ void meta_finish(struct dfs_meta *meta, const struct meta_request *request, cons
     if (request->reply == DFS_MSG_MADE)
         send_made(meta, request, result, words);
     else if (request->reply == DFS_MSG_CHANGED)
-        (void)meta_answer(meta, request, &(struct dfs_m_changed){(uint8_t)result->status, result->version, words});
+        send_changed(meta, request, result, words);
     else
         meta_reply_status(meta, request->peer, request->id, result->status, result->words);
 }

@@ -46,7 +46,6 @@ void meta_change_outcome(struct dfs_meta *meta, const struct dfs_id *operation, 
 /* Remembers that an operation (for an upload, its file ID) has changed nothing. A copy of the request may still be
  * waiting on a stalled connection, and must not succeed after its sender got the refusal. This needs no record, because
  * no connection outlives the process. */
-void meta_outcome_refused(struct dfs_meta *meta, const struct dfs_id *operation, enum dfs_status status,
-                          uint64_t version);
+void meta_outcome_refused(struct dfs_meta *meta, const struct dfs_id *operation, enum dfs_status status);
 
 #endif

@@ -59,7 +59,7 @@ void meta_upload_end(struct dfs_meta *meta, struct meta_upload *upload, bool com
     }
     /* The request to go on with it, sent before over a connection that stalled, may still come, and must not open it again. */
     if (!committed && upload->resumed) {
-        meta_outcome_refused(meta, &upload->file, DFS_LEASE_EXPIRED, 0);
+        meta_outcome_refused(meta, &upload->file, DFS_LEASE_EXPIRED);
         meta_unfinished_abandoned(meta, upload);
     }
     meta_uploads_end(meta->uploads, upload);
@@ -124,7 +124,7 @@ static void expire_uploads(struct dfs_meta *meta)
         meta->counters.uploads_expired++;
         /* After LEASE_EXPIRED, a repeated commit may have been applied, so a mount could not upload an append again. */
         if (upload->session != 0 && upload->size_bytes != DFS_SIZE_UNKNOWN && !upload->resumed)
-            meta_outcome_refused(meta, &upload->file, DFS_UPLOAD_LOST, 0);
+            meta_outcome_refused(meta, &upload->file, DFS_UPLOAD_LOST);
         meta_upload_end(meta, upload, false);
     }
 }

@@ -20,7 +20,7 @@ struct meta_result meta_on_put_abort(struct dfs_meta *meta, struct meta_request 
     /* Gone already, committed or not: there is nothing to give up, and saying it twice is fine. But no late request may go on with it. */
     if (upload == NULL) {
         if (meta_unfinished_may_go_on(meta, &body->file))
-            meta_outcome_refused(meta, &body->file, DFS_LEASE_EXPIRED, 0);
+            meta_outcome_refused(meta, &body->file, DFS_LEASE_EXPIRED);
         return meta_status(DFS_OK, NULL);
     }
     upload = meta_upload_of(meta, request->peer, request->id, &body->file, body->epoch);

@@ -229,7 +229,7 @@ static void lost_send(struct dfs_meta *meta, const struct asker *asker, const st
 static void refuse(struct dfs_meta *meta, const struct asker *asker, struct meta_upload *upload, enum dfs_status status,
                    const char *words)
 {
-    meta_outcome_refused(meta, &upload->file, status, 0);
+    meta_outcome_refused(meta, &upload->file, status);
     meta_reply_status(meta, asker->peer, asker->request->id, status, words);
     meta_upload_end(meta, upload, false);
 }

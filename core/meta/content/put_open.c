@@ -386,7 +386,7 @@ static enum dfs_status refusal_to_go_on(struct dfs_meta *meta, const struct meta
     }
     status = refusal(meta, body, ret_words);
     if (status != DFS_OK && !may_pass(status))
-        meta_outcome_refused(meta, &body->file, status, 0);
+        meta_outcome_refused(meta, &body->file, status);
     return status;
 }
 
@@ -425,7 +425,7 @@ static void use_spare(struct dfs_meta *meta, struct meta_peer *peer, uint32_t re
     }
     if (status != DFS_OK) {
         if (body->size_bytes == 0) /* its commit has been sent already */
-            meta_outcome_refused(meta, &spare->file, DFS_UPLOAD_LOST, 0);
+            meta_outcome_refused(meta, &spare->file, DFS_UPLOAD_LOST);
         meta_upload_end(meta, spare, false);
         meta_reply_status(meta, peer, request, status, words);
         return;

@@ -243,7 +243,7 @@ static meta_block_no queued_part(const struct dfs_meta *meta, meta_block_no numb
     return number;
 }
 
-void meta_block_explain(const struct dfs_meta *meta, meta_block_no whole, struct dfs_w_explain_block *ret_explain)
+bool meta_block_explain(const struct dfs_meta *meta, meta_block_no whole, struct dfs_w_explain_block *ret_explain)
 {
     const meta_block_no number = queued_part(meta, whole);
     const struct meta_block *block = meta_blockmap_block(meta->map, number);
@@ -255,7 +255,7 @@ void meta_block_explain(const struct dfs_meta *meta, meta_block_no whole, struct
         ret_explain->why =
             dfs_text_of("the metadata server has just started and is waiting for the data servers to rejoin");
         ret_explain->queue = dfs_text_of("warm-up");
-        return;
+        return false;
     }
     ret_explain->why = dfs_text_of(meta_queue_words(queue));
     ret_explain->queue =
@@ -268,6 +268,7 @@ void meta_block_explain(const struct dfs_meta *meta, meta_block_no whole, struct
     ret_explain->position = meta_repair_position(meta->repair, number, 10000);
     if (queue >= META_QUEUE_READY_1 && queue <= META_QUEUE_READY_8 && rate > 0)
         ret_explain->eta_ms = ret_explain->position * block->length_bytes / rate * 1000;
+    return queue == META_QUEUE_NONE;
 }
 
 static dfs_time_ns transfers_deadline(const struct dfs_meta *meta)

@@ -34,7 +34,8 @@ static inline dfs_time_ns meta_transfers_measure_at(const struct dfs_meta *meta)
     return dfs_time_add(meta->transfers->rate_at, META_RATE_INTERVALS * meta->config.heartbeat_interval_ns);
 }
 
-/* For EXPLAIN: why, queue, position and eta of a block (static texts); copies and wanted are the caller's. */
-void meta_block_explain(const struct dfs_meta *meta, meta_block_no whole, struct dfs_w_explain_block *ret_explain);
+/* For EXPLAIN: why, queue, position and eta of a block (static texts); copies and wanted are the caller's.
+ * true: repair has nothing to do for it. */
+bool meta_block_explain(const struct dfs_meta *meta, meta_block_no whole, struct dfs_w_explain_block *ret_explain);
 
 #endif

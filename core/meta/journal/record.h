@@ -103,7 +103,8 @@
 /* The file is gone for good. */
 #define META_FIELDS_R_EXPIRE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) ID(S, file)
 
-/* What a request that changed something was answered: `operation` is its operation id, for a commit the file id. */
+/* What a request that changed something was answered: `operation` is its operation id, for a commit the file id.
+ * Except in a commit, `replicas_durable` is `has_words` of struct meta_outcome. */
 #define META_FIELDS_R_OUTCOME(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) DFS_STATUS_FIELD(NUM, S, status) DFS_U64(NUM, S, version) DFS_U32(NUM, S, blocks) \
     DFS_U8(NUM, S, replicas_durable)

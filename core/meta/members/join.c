@@ -27,19 +27,26 @@
 #include <stdio.h>
 #include <string.h>
 
-static void refuse(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, enum dfs_status status,
-                   const char *words)
+static void refuse_for(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, enum dfs_status status,
+                       enum dfs_reason reason, const char *words)
 {
+    const struct dfs_m_status answer = meta_status_for(peer, status, reason, words);
     const struct meta_node *node = meta_node_by_id(meta, &peer->link.peer.node);
     const struct dfs_trace trace = {.kind = DFS_TRACE_NOTE,
                                     .status = status,
                                     .node = peer->link.peer.node,
                                     .name = node != NULL ? node->name : NULL,
-                                    .text = words != NULL ? words : dfs_status_words(status)};
+                                    .text = answer.words.at};
 
     meta->counters.joins_refused++;
     dfs_trace_put(&meta->env, &trace);
-    meta_send_status(meta, peer, request, status, words);
+    meta_send(meta, peer, request, DFS_MSG_STATUS, &answer);
+}
+
+static void refuse(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, enum dfs_status status,
+                   const char *words)
+{
+    refuse_for(meta, peer, request, status, meta_reason_of(status, words), words);
 }
 
 static bool boot_is_gone(const struct meta_node *node, const struct dfs_id *boot)
@@ -222,15 +229,16 @@ void meta_on_join(struct dfs_meta *meta, struct meta_peer *peer, uint32_t reques
     }
     node = meta_node_by_id(meta, &join->node);
     if (node != NULL && node->revoked) {
-        refuse(meta, peer, request, DFS_DENIED, DFS_WORDS_REVOKED);
+        refuse_for(meta, peer, request, DFS_DENIED, DFS_REASON_REMOVED, META_WORDS_REVOKED);
         return;
     }
     if (peer->link.peer.tenure.since_s < replaced_at(meta, node)) {
-        refuse(meta, peer, request, DFS_DENIED,
-               node->forgotten
-                   ? DFS_WORDS_REMOVED
-                   : "this data server was replaced with dfs node join --replace; disable its service on this host, or "
-                     "repeat that command here to go back to this disk");
+        if (node->forgotten)
+            refuse_for(meta, peer, request, DFS_DENIED, DFS_REASON_REMOVED, META_WORDS_REMOVED);
+        else
+            refuse(meta, peer, request, DFS_DENIED,
+                   "this data server was replaced with dfs node join --replace; disable its service on this host, or "
+                   "repeat that command here to go back to this disk");
         return;
     }
     if (node == NULL && meta->nodes->count == DFS_NODES_MAX) {

@@ -185,20 +185,39 @@ void meta_reply_written(struct dfs_meta *meta, struct meta_peer *peer, uint32_t 
     meta->answers->unsynced++;
 }
 
+enum dfs_reason meta_reason_of(enum dfs_status status, const char *words)
+{
+    if (status == DFS_OK && words != nullptr)
+        return DFS_REASON_WARNING;
+    if (status != DFS_OK && words == nullptr)
+        return DFS_REASON_PLAIN;
+    return DFS_REASON_NONE;
+}
+
+struct dfs_m_status meta_status_for(const struct meta_peer *peer, enum dfs_status status, enum dfs_reason reason,
+                                    const char *words)
+{
+    if (words == nullptr)
+        words = dfs_status_words(status);
+    return (struct dfs_m_status){.is_extended = reason != DFS_REASON_NONE && !dfs_previous_lacks_reasons(peer->version),
+                                 .status = (uint8_t)status,
+                                 .words = dfs_text_of(words),
+                                 .reason = reason};
+}
+
 void meta_reply_retry(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, enum dfs_status status,
                       const char *words, dfs_duration_ns retry_after_ns)
 {
-    const struct dfs_m_status answer = {.status = (uint8_t)status,
-                                        .retry_after_ns = retry_after_ns,
-                                        .words = dfs_text_of(words != NULL ? words : dfs_status_words(status))};
+    struct dfs_m_status answer = meta_status_for(peer, status, meta_reason_of(status, words), words);
 
+    answer.retry_after_ns = retry_after_ns;
     meta_reply(meta, peer, request, DFS_MSG_STATUS, &answer);
 }
 
-struct dfs_m_status meta_outage_status(enum dfs_outage outage, const char *words)
+struct dfs_m_status meta_outage_status(enum dfs_reason outage, const char *words)
 {
     return (struct dfs_m_status){
-        .is_extended = true, .status = DFS_UNAVAILABLE, .words = dfs_text_of(words), .outage = (uint8_t)outage};
+        .is_extended = true, .status = DFS_UNAVAILABLE, .words = dfs_text_of(words), .reason = outage};
 }
 
 void meta_reply_status(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, enum dfs_status status,
@@ -230,8 +249,7 @@ void meta_send_unconfirmed(struct dfs_meta *meta, struct meta_peer *peer, uint32
 void meta_send_status(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, enum dfs_status status,
                       const char *words)
 {
-    const struct dfs_m_status message = {.status = (uint8_t)status,
-                                         .words = dfs_text_of(words != NULL ? words : dfs_status_words(status))};
+    const struct dfs_m_status message = meta_status_for(peer, status, meta_reason_of(status, words), words);
 
     meta_send(meta, peer, request, DFS_MSG_STATUS, &message);
 }

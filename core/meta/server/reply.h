@@ -15,7 +15,12 @@
 #include "core/base/times.h"
 #include "core/base/id.h"
 #include "core/meta/server/conn.h"
-#include "core/wire/outage.h"
+
+/* Data servers of 0.6 compare these texts (core/wire/previous.c). */
+#define META_WORDS_REMOVED \
+    "this data server was removed from the cluster; to add it again with its blocks, run dfs join on this host"
+#define META_WORDS_REVOKED \
+    "this data server was removed from the cluster, and its certificate is revoked; erase its disk before reuse"
 
 struct meta_answers {
     /* The reply that is being built shows a mode that is right only if this mount ignores ACLs, which is not known yet
@@ -50,8 +55,13 @@ void meta_reply_status(struct dfs_meta *meta, struct meta_peer *peer, uint32_t r
 void meta_reply_retry(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request, enum dfs_status status,
                       const char *words, dfs_duration_ns retry_after_ns);
 
-/* UNAVAILABLE, with the outage if the peer reads it. The result points to `words`. */
-struct dfs_m_status meta_outage_status(enum dfs_outage outage, const char *words);
+/* The reason of a reply that has no more specific one. `words` NULL: the status's own. */
+enum dfs_reason meta_reason_of(enum dfs_status status, const char *words);
+/* STATUS in the encoding that the peer reads. The result points to `words`. */
+struct dfs_m_status meta_status_for(const struct meta_peer *peer, enum dfs_status status, enum dfs_reason reason,
+                                    const char *words);
+/* UNAVAILABLE, for any peer. The result points to `words`. */
+struct dfs_m_status meta_outage_status(enum dfs_reason outage, const char *words);
 
 /* NOT_FOUND for a name. It need not wait for changes that only add files: it is true without them, too. */
 void meta_reply_absent(struct dfs_meta *meta, struct meta_peer *peer, uint32_t request);

@@ -20,7 +20,10 @@ struct meta_outcome {
     uint64_t version;
     uint32_t blocks;
     uint8_t status;
-    uint8_t replicas_durable;
+    union {
+        uint8_t replicas_durable; /* of a commit */
+        uint8_t has_words;        /* of other requests: the reply had words of its own, which decides its reason */
+    };
 };
 
 struct meta_outcomes {

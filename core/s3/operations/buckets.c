@@ -256,9 +256,8 @@ static void find_remains(struct s3_exchange *exchange)
 
 static void on_deleted(struct s3_exchange *exchange, const struct dfs_client_result *result)
 {
-    /* The server has other words for an empty directory that has snapshots. */
-    const bool has_entries =
-        result->status == DFS_NOT_EMPTY && strstr(result->words, dfs_status_words(DFS_NOT_EMPTY)) != NULL;
+    /* An empty directory that has snapshots is NOT_EMPTY too, but not PLAIN. */
+    const bool has_entries = result->status == DFS_NOT_EMPTY && result->reason == DFS_REASON_PLAIN;
 
     if (has_entries && !result->may_be_committed) {
         (exchange->work == NULL ? find_remains : fail_with_remains)(exchange);

@@ -10,13 +10,17 @@
 #define DFS_FIELDS_M_STATUS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_STATUS_FIELD(NUM, S, status) DFS_U64(NUM, S, retry_after_ns) TEXT(S, words, DFS_WORDS_BYTES_MAX)
 
-/* As STATUS, for UNAVAILABLE, to a client. outage: enum dfs_outage (outage.h). */
+/* As STATUS, with an enum dfs_reason (reason.h). */
 #define DFS_FIELDS_M_STATUS_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
-    DFS_FIELDS_M_STATUS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U8(NUM, S, outage)
+    DFS_FIELDS_M_STATUS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U8(NUM, S, reason)
 
 /* The answer to MOVE, REMOVE, RESTORE, PURGE and LOST_REMOVE. */
 #define DFS_FIELDS_M_CHANGED(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_STATUS_FIELD(NUM, S, status) DFS_U64(NUM, S, version) TEXT(S, words, DFS_WORDS_BYTES_MAX)
+
+/* As CHANGED, with an enum dfs_reason. */
+#define DFS_FIELDS_M_CHANGED_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_FIELDS_M_CHANGED(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) DFS_U8(NUM, S, reason)
 
 /* The first message to metadata or a data server. Nodes send no token. Answered by STATUS. Requests may follow at once;
  * the server handles them after it. */

@@ -21,12 +21,7 @@
  * address of `addr`.
  * filesystem: equal for data servers that report the same free space; 0: its space is its own, or that is not known.
  * release: see core/wire/release.h. http: see core/meta/targets.h.
- * Answered by JOINED_2 or by STATUS; of these only SUPERSEDED and the two texts below end the data server.
- * Data servers compare the texts, so they must never change. They come with DENIED. */
-#define DFS_WORDS_REMOVED \
-    "this data server was removed from the cluster; to add it again with its blocks, run dfs join on this host"
-#define DFS_WORDS_REVOKED \
-    "this data server was removed from the cluster, and its certificate is revoked; erase its disk before reuse"
+ * Answered by JOINED_2 or by STATUS; of these only SUPERSEDED and DFS_REASON_REMOVED end the data server. */
 #define DFS_FIELDS_M_JOIN_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     NUM(S, least, uint16_t, 2, 1, UINT16_MAX) NUM(S, most, uint16_t, 2, 1, UINT16_MAX) DFS_U64(NUM, S, features) \
     ID(S, cluster) ID(S, node) ID(S, boot) ADDR(S, addr) TEXT(S, zone, DFS_ZONE_BYTES_MAX) \

@@ -143,12 +143,12 @@
  * directory, or on the parent of that file.
  * unlinked: the entry of a file that has lost this name, and has `names_left` others; 0: none, or this is a retry.
  * touched_ns: the time that the change has given the directories around it; 0: not known.
- * quota_size: as in QUOTA_CHECKED, after a CREATE. */
+ * quota_size: as in QUOTA_CHECKED, after a CREATE. reason: enum dfs_reason. */
 #define DFS_FIELDS_M_MADE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_STATUS_FIELD(NUM, S, status) TEXT(S, words, DFS_WORDS_BYTES_MAX) PART(S, item, item) \
     PART(S, state, state) DFS_BOOL(NUM, S, is_new) PART(S, lease, lease) \
     DFS_U64(NUM, S, unlinked) DFS_U16(NUM, S, names_left) \
-    DFS_U64(NUM, S, touched_ns) DFS_U64(NUM, S, quota_size) DFS_U64(NUM, S, object_version)
+    DFS_U64(NUM, S, touched_ns) DFS_U64(NUM, S, quota_size) DFS_U64(NUM, S, object_version) DFS_U8(NUM, S, reason)
 
 /* What was noted of a version of a file; version 0: the current one. */
 #define DFS_FIELDS_M_PROPERTIES(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \

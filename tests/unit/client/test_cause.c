@@ -1,8 +1,6 @@
 /* Whatever is down, a request ends at give_up_after with the cause and a remedy. `dfs status` relies on that. */
 #include "tests/unit/client/stories.h"
 
-#include "core/wire/outage.h"
-
 #define DEADLINE_NS (8 * DFS_SECONDS)
 
 #define NO_ETCD "the shared journal is unavailable"
@@ -36,7 +34,7 @@ static uint8_t outage;
 static bool refuse_hello(struct client_rig *r, dfs_conn conn, struct rig_node *node, const struct fake_message *m)
 {
     const struct dfs_m_status answer = {
-        .is_extended = true, .status = DFS_UNAVAILABLE, .words = dfs_text_of(refusal), .outage = outage};
+        .is_extended = true, .status = DFS_UNAVAILABLE, .words = dfs_text_of(refusal), .reason = outage};
 
     (void)node;
     if (m->number == DFS_MSG_HELLO)
@@ -86,7 +84,7 @@ static void etcd_has_no_majority(void **state)
 {
     struct client_rig *r = *state;
 
-    all_refuse(r, DFS_METADATA_MAX - 1, DFS_OUTAGE_NO_JOURNAL, NO_ETCD);
+    all_refuse(r, DFS_METADATA_MAX - 1, DFS_REASON_NO_JOURNAL, NO_ETCD);
     ask_in_vain(r, DFS_UNAVAILABLE, NO_ETCD, "start the etcd members");
     assert_null(strstr(r->results[1].words, "start dfs-meta"));
 }
@@ -95,7 +93,7 @@ static void etcd_explains_more_than_a_server_that_is_down(void **state)
 {
     struct client_rig *r = *state;
 
-    all_refuse(r, 1, DFS_OUTAGE_NO_JOURNAL, NO_ETCD);
+    all_refuse(r, 1, DFS_REASON_NO_JOURNAL, NO_ETCD);
     r->second_mode = RIG_REFUSES;
     ask_in_vain(r, DFS_UNREACHABLE, "(" NO_ETCD "), 10.0.0.3:7002 (cannot connect", "start the etcd members");
 }
@@ -104,7 +102,7 @@ static void the_remedy_of_a_server_is_shown_whole(void **state)
 {
     struct client_rig *r = *state;
 
-    all_refuse(r, DFS_METADATA_MAX - 1, DFS_OUTAGE_WITH_REMEDY,
+    all_refuse(r, DFS_METADATA_MAX - 1, DFS_REASON_WITH_REMEDY,
                ETCD_FULL "; compact it, then defragment it, and then disarm its alarm");
     ask_in_vain(r, DFS_UNAVAILABLE, "(" ETCD_FULL ")", "); compact it, then defragment it, and then disarm its alarm");
 }
@@ -113,7 +111,7 @@ static void the_profile_names_only_a_standby(void **state)
 {
     struct client_rig *r = *state;
 
-    all_refuse(r, 0, DFS_OUTAGE_OTHER_LEADER, "this metadata server is a standby; the leader is at 10.0.0.9:7002");
+    all_refuse(r, 0, DFS_REASON_OTHER_LEADER, "this metadata server is a standby; the leader is at 10.0.0.9:7002");
     ask_in_vain(r, DFS_UNAVAILABLE, "10.0.0.9:7002", "list all metadata servers");
 }
 
@@ -121,7 +119,7 @@ static void the_address_of_the_leader_is_not_cut(void **state)
 {
     struct client_rig *r = *state;
 
-    all_refuse(r, 3, DFS_OUTAGE_OTHER_LEADER,
+    all_refuse(r, 3, DFS_REASON_OTHER_LEADER,
                "this metadata server is a standby; the leader is at 10.100.100.109:7002");
     ask_in_vain(r, DFS_UNAVAILABLE, "(this metadata server is a standby)", "list all metadata servers");
 }
@@ -130,7 +128,7 @@ static void metadata_has_started_without_auth(void **state)
 {
     struct client_rig *r = *state;
 
-    all_refuse(r, 0, DFS_OUTAGE_NO_KEYS, "still waiting for the auth server's public keys");
+    all_refuse(r, 0, DFS_REASON_NO_KEYS, "still waiting for the auth server's public keys");
     ask_in_vain(r, DFS_UNAVAILABLE, "public keys", "start dfs-auth");
 }
 
@@ -142,7 +140,7 @@ static void check_outage(struct client_rig *r, uint8_t code, const char *reason,
 
 static void the_outage_decides_and_not_the_words(void **state)
 {
-    check_outage(*state, DFS_OUTAGE_NO_KEYS, NO_ETCD, "start dfs-auth");
+    check_outage(*state, DFS_REASON_NO_KEYS, NO_ETCD, "start dfs-auth");
 }
 
 static void an_unknown_outage_gets_general_advice(void **state)

@@ -188,6 +188,52 @@ static void the_trash_is_listed_and_emptied(void **state)
     assert_int_equal(r->results[2].number, DFS_MSG_CHANGED);
 }
 
+static uint16_t server_version;
+static struct dfs_m_changed outcome;
+
+static bool answer_outcome(struct client_rig *r, dfs_conn conn, struct rig_node *, const struct fake_message *m)
+{
+    if (m->number == DFS_MSG_HELLO)
+        fake_receive(&r->f, conn, m->request, DFS_MSG_WELCOME, &(struct dfs_m_welcome){.version = server_version},
+                     nullptr, 0);
+    if (m->number == DFS_MSG_REMOVE)
+        fake_receive(&r->f, conn, m->request, DFS_MSG_CHANGED, &outcome, nullptr, 0);
+    return m->number == DFS_MSG_HELLO || m->number == DFS_MSG_REMOVE;
+}
+
+static void expect_outcome(struct client_rig *r, uint64_t id, enum dfs_reason reason, const char *sentence)
+{
+    const struct rig_result *result = &r->results[id];
+
+    r->on_message = answer_outcome;
+    client_rig_do(r, id, DFS_CLIENT_REMOVE, &(struct dfs_m_remove){.path = dfs_text_of("a: b")});
+    client_rig_run(r);
+    assert_int_equal(result->reason, reason);
+    assert_int_equal(result->head_bytes, strlen("remove a: b: "));
+    assert_string_equal(result->words + result->head_bytes, sentence);
+}
+
+static void the_reason_decides_and_not_the_words(void **state)
+{
+    server_version = DFS_PROTOCOL_MOST;
+    outcome = (struct dfs_m_changed){.is_extended = true, .words = dfs_text_of("other")};
+    expect_outcome(*state, 1, DFS_REASON_NONE, "other");
+    outcome.reason = DFS_REASON_WARNING;
+    expect_outcome(*state, 2, DFS_REASON_WARNING, "other");
+    outcome.status = DFS_NOT_FOUND;
+    outcome.reason = DFS_REASON_PLAIN;
+    expect_outcome(*state, 3, DFS_REASON_PLAIN, dfs_status_words(DFS_NOT_FOUND));
+}
+
+static void the_words_of_the_previous_release_give_the_reason(void **state)
+{
+    server_version = DFS_PROTOCOL_PREVIOUS;
+    outcome = (struct dfs_m_changed){.words = dfs_text_of("done")};
+    expect_outcome(*state, 1, DFS_REASON_NONE, "done");
+    outcome.words = dfs_text_of("other");
+    expect_outcome(*state, 2, DFS_REASON_WARNING, "other");
+}
+
 /* Takes the second STAT, and never answers it. */
 static bool lose_second(struct client_rig *r, dfs_conn conn, struct rig_node *node, const struct fake_message *m)
 {
@@ -386,6 +432,8 @@ int main(void)
         STORY(each_question_gets_its_answer),
         STORY(a_change_is_asked_again_under_the_same_operation),
         STORY(refusals_have_a_reason),
+        STORY(the_reason_decides_and_not_the_words),
+        STORY(the_words_of_the_previous_release_give_the_reason),
         STORY(invalid_paths_are_refused_by_the_client),
         STORY(a_question_can_be_cancelled),
         STORY(a_thousand_questions_share_a_window),

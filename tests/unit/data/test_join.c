@@ -100,6 +100,32 @@ static void test_a_refused_server_keeps_its_blocks_and_asks_again(void **state)
     }
 }
 
+static void expect_removal(struct dfs_m_status refusal, bool is_removed)
+{
+    struct data_rig r;
+
+    refusal.status = DFS_DENIED;
+    rig_init(&r);
+    rig_start(&r);
+    fake_open(&r.f, r.control);
+    fake_receive(&r.f, r.control, fake_expect(&r.f, r.control, DFS_MSG_JOIN).request, DFS_MSG_STATUS, &refusal, nullptr,
+                 0);
+    assert_int_equal(dfs_data_is_removed(r.data), is_removed);
+    rig_close(&r);
+}
+
+static void test_the_reason_or_the_text_of_the_previous_release_removes_a_server(void **)
+{
+    const struct dfs_text old = dfs_text_of(
+        "this data server was removed from the cluster; to add it again with its blocks, run dfs join on this host");
+    const struct dfs_text other = dfs_text_of("other words");
+
+    expect_removal((struct dfs_m_status){.is_extended = true, .reason = DFS_REASON_REMOVED, .words = other}, true);
+    expect_removal((struct dfs_m_status){.is_extended = true, .words = old}, false);
+    expect_removal((struct dfs_m_status){.words = old}, true);
+    expect_removal((struct dfs_m_status){.words = other}, false);
+}
+
 static void test_a_superseded_server_stops_for_good(void **state)
 {
     static const enum dfs_status final[] = {DFS_SUPERSEDED};
@@ -539,6 +565,7 @@ int main(void)
         cmocka_unit_test(test_join_has_identity_room_and_journal_position),
         cmocka_unit_test(test_unavailable_metadata_is_asked_again),
         cmocka_unit_test(test_a_refused_server_keeps_its_blocks_and_asks_again),
+        cmocka_unit_test(test_the_reason_or_the_text_of_the_previous_release_removes_a_server),
         cmocka_unit_test(test_a_superseded_server_stops_for_good),
         cmocka_unit_test(test_superseded_server_stops_in_the_middle_of_its_work),
         cmocka_unit_test(test_older_journal_is_accepted_on_an_operators_order),
