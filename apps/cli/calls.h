@@ -14,8 +14,6 @@
 #include "apps/cli/cli.h"
 #include "apps/common/owned.h"
 
-#define CLI_OWNED DFS_OWNED
-
 /* A copy of a message or of one of its parts, with all its texts and lists, for dfs_free. */
 void *cli_copy(const struct dfs_layout *layout, const void *value);
 

@@ -52,7 +52,7 @@ static json_t *keys_of(const struct login *given)
     if (given->found_ca != nullptr)
         (void)json_object_set_new(keys, "ca", json_string(given->found_ca));
     if (given->ca_file != nullptr) {
-        CLI_OWNED char *path = dfs_path_absolute(given->ca_file);
+        DFS_OWNED char *path = dfs_path_absolute(given->ca_file);
 
         (void)json_object_set_new(keys, "ca", json_string(path));
     }
@@ -62,7 +62,7 @@ static json_t *keys_of(const struct login *given)
 /* A profile without a certificate gets its own, to which the tokens are then bound. */
 static enum dfs_status prepare_profile(const struct cli *cli, const struct login *given, const char *user)
 {
-    CLI_OWNED char *file = dfs_profile_path(cli->profile);
+    DFS_OWNED char *file = dfs_profile_path(cli->profile);
     struct dfs_profile profile;
     struct dfs_conf_error error;
     struct dfs_cert cert = {};
@@ -260,7 +260,7 @@ CLI_COMMAND_WITH(login, log_in, login, login_options, .required = {"argument USE
 /* Reads only the profile of cli->session, which the driver closes. */
 static enum dfs_status read_profile(struct cli *cli)
 {
-    CLI_OWNED char *file = dfs_profile_path(cli->profile);
+    DFS_OWNED char *file = dfs_profile_path(cli->profile);
     struct dfs_conf_error error;
 
     if (dfs_profile_read(file, &cli->session.profile, &error) == DFS_OK)
@@ -311,7 +311,7 @@ static void certificate_fingerprint(const struct dfs_profile *profile, char ret_
 {
     const struct dfs_real_pem pem = dfs_profile_pem(profile->certificate);
     uint8_t bytes[DFS_FINGERPRINT_BYTES];
-    CLI_OWNED char *read = nullptr;
+    DFS_OWNED char *read = nullptr;
     const char *text = pem.text;
 
     if (text == nullptr && pem.path != nullptr &&

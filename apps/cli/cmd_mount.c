@@ -103,7 +103,7 @@ static enum dfs_status unmount_operand(struct cli *cli, const struct umount *giv
 {
     struct mount_entry entry;
     struct dfs_why why;
-    CLI_OWNED char *place = mount_place(cli->operands[0], &why);
+    DFS_OWNED char *place = mount_place(cli->operands[0], &why);
 
     if (place == nullptr)
         return cli_bad_usage(cli, "%s", why.text);

@@ -244,14 +244,14 @@ static void warn(const struct change *change)
 /* Shows the setting of this row, or all if it is nullptr. */
 static enum dfs_status show(struct cli *cli, const struct dfs_conf_key *row, bool has_changed)
 {
-    CLI_OWNED struct dfs_m_settings_done *done = nullptr;
+    DFS_OWNED struct dfs_m_settings_done *done = nullptr;
     enum dfs_status status = cli_connect(cli, "CONFIG");
 
     if (status == DFS_OK)
         status = cli_call_settings(&cli->session, "CONFIG", nullptr, &done);
     if (status != DFS_OK)
         return status;
-    CLI_OWNED struct setting *settings = dfs_alloc_zero_array(done->settings_count + 1, sizeof *settings);
+    DFS_OWNED struct setting *settings = dfs_alloc_zero_array(done->settings_count + 1, sizeof *settings);
     const size_t count = select_settings(done, row, settings);
 
     if (count == 0)
@@ -308,7 +308,7 @@ static enum dfs_status set(struct cli *cli)
         return cli_bad_usage(cli, "missing arguments NAME and VALUE");
     for (int i = 0; i < cli->operands_count; i++)
         dfs_conf_text_add(&words, "%s ", cli->operands[i]);
-    CLI_OWNED char *text = dfs_conf_text_take(&words);
+    DFS_OWNED char *text = dfs_conf_text_take(&words);
     const size_t count = strcspn(text, " =");
     const char *value = text + count + strspn(text + count, " =");
 

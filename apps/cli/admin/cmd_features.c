@@ -54,7 +54,7 @@ static bool is_behind(uint32_t release)
 
 static enum dfs_status read_metadata(struct cli_session *session, struct metadata *metadata)
 {
-    CLI_OWNED struct dfs_m_health_done *health = nullptr;
+    DFS_OWNED struct dfs_m_health_done *health = nullptr;
     const enum dfs_status status = cli_call_health(session, WHAT, nullptr, &health);
 
     if (status != DFS_OK)
@@ -209,7 +209,7 @@ static enum dfs_status enable_feature(struct cli *cli, const struct feature *fea
 /* First enables the feature, unless it is nullptr. */
 static enum dfs_status report(struct cli *cli, const struct feature *feature, bool yes)
 {
-    CLI_OWNED struct dfs_m_features_done *done = nullptr;
+    DFS_OWNED struct dfs_m_features_done *done = nullptr;
     struct metadata metadata = {};
     enum dfs_status status = cli_connect(cli, WHAT);
 

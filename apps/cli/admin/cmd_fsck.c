@@ -184,7 +184,7 @@ static void print_fsck(struct cli_session *session, const struct fsck *fsck)
 static enum dfs_status check_prefix(struct cli_session *session, const char *prefix, struct fsck *fsck,
                                     struct cli_progress *progress)
 {
-    CLI_OWNED struct dfs_m_fsck_page *page = nullptr;
+    DFS_OWNED struct dfs_m_fsck_page *page = nullptr;
     struct dfs_m_fsck ask = {.prefix = dfs_text_of(prefix), .after = dfs_text_of("")};
     char what[DFS_PATH_BYTES_MAX + 16];
 

@@ -58,7 +58,7 @@ static void print_explain(const char *path, const struct blocks *blocks)
 
 static enum dfs_status explain(struct cli *cli)
 {
-    CLI_OWNED struct dfs_m_explain_page *page = nullptr;
+    DFS_OWNED struct dfs_m_explain_page *page = nullptr;
     CLI_SCOPED(blocks) blocks = {};
     const char *path = nullptr;
     char what[DFS_PATH_BYTES_MAX + 16];

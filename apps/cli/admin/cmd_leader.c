@@ -53,8 +53,8 @@ static void describe(struct server *server, struct dfs_text name, const struct d
 
 static enum dfs_status read_view(struct view *view)
 {
-    CLI_OWNED struct dfs_m_hosts_done *hosts = nullptr;
-    CLI_OWNED struct dfs_m_health_done *health = nullptr;
+    DFS_OWNED struct dfs_m_hosts_done *hosts = nullptr;
+    DFS_OWNED struct dfs_m_health_done *health = nullptr;
     enum dfs_status status = cli_call_hosts(view->session, WHAT, nullptr, &hosts);
 
     if (status == DFS_OK)
@@ -107,7 +107,7 @@ static const struct server *find(const struct view *view, const char *typed)
 static enum dfs_status hand_over(const struct view *view, const struct server *target)
 {
     struct cli_session *session = view->session;
-    CLI_OWNED struct dfs_m_hosts_done *hosts = nullptr;
+    DFS_OWNED struct dfs_m_hosts_done *hosts = nullptr;
 
     if (!view->is_shared)
         return cli_fail(WHAT, DFS_REFUSED, "there is no standby until the cluster has three control hosts");

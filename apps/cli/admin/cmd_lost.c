@@ -12,7 +12,7 @@ CLI_RECORDS(groups, lost_group);
 
 static enum dfs_status read_groups(struct cli *cli, struct groups *groups)
 {
-    CLI_OWNED struct dfs_m_lost_page *page = nullptr;
+    DFS_OWNED struct dfs_m_lost_page *page = nullptr;
     struct dfs_m_lost from = {};
     enum dfs_status status = cli_connect(cli, "LOST");
 
@@ -67,7 +67,7 @@ static void print_groups(const struct groups *groups)
  * returns true if that is known. */
 static bool warn_if_partial(struct cli_session *session)
 {
-    CLI_OWNED struct dfs_m_health_done *health = nullptr;
+    DFS_OWNED struct dfs_m_health_done *health = nullptr;
 
     if (cli_call_health(session, "LOST", nullptr, &health) != DFS_OK) {
         (void)fprintf(stderr,

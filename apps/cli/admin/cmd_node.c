@@ -204,7 +204,7 @@ static const struct cli_option forget_options[] = {
 static enum dfs_status add_metadata_servers(struct cli_session *session, const char *what, const char *typed,
                                             struct cli_servers *servers)
 {
-    CLI_OWNED struct dfs_m_health_done *health = nullptr;
+    DFS_OWNED struct dfs_m_health_done *health = nullptr;
     const enum dfs_status status = cli_call_health(session, what, nullptr, &health);
 
     if (status != DFS_OK)

@@ -59,7 +59,7 @@ static void print_balance(struct cli_session *session, const struct dfs_m_rebala
 static enum dfs_status rebalance(struct cli *cli, const struct rebalance *given)
 {
     struct dfs_m_rebalance order = {.action = DFS_REBALANCE_BEGIN};
-    CLI_OWNED struct dfs_m_rebalance_done *done = nullptr;
+    DFS_OWNED struct dfs_m_rebalance_done *done = nullptr;
     enum dfs_status status = cli_connect(cli, "REBALANCE");
 
     if (given->is_dry_run)

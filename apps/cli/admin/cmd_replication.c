@@ -64,7 +64,7 @@ static void add_page(struct totals *totals, const struct dfs_m_replication_page 
 static enum dfs_status ask_page(struct cli_session *session, const char *what, struct dfs_m_replication ask,
                                 struct totals *totals)
 {
-    CLI_OWNED struct dfs_m_replication_page *page = nullptr;
+    DFS_OWNED struct dfs_m_replication_page *page = nullptr;
 
     ask.after = dfs_text_of(totals->after);
     const enum dfs_status status = cli_call_replication(session, what, &ask, &page);

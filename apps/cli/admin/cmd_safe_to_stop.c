@@ -104,7 +104,7 @@ static enum dfs_status judge_hosts(const struct cli_without *without, bool as_js
 
 static enum dfs_status add_own_objection(struct cli_session *session, struct cli_without *without)
 {
-    CLI_OWNED struct dfs_m_health_done *health = nullptr;
+    DFS_OWNED struct dfs_m_health_done *health = nullptr;
     struct cli_standby_reach reach;
     const enum dfs_status status = cli_call_health(session, WHAT, nullptr, &health);
 

@@ -314,7 +314,7 @@ static json_t *scenario_json(struct export *export)
 
 static enum dfs_status print_scenario(const struct cli_survey *survey)
 {
-    CLI_OWNED struct data_server *servers = dfs_alloc_zero_array(survey->servers.count, sizeof *servers);
+    DFS_OWNED struct data_server *servers = dfs_alloc_zero_array(survey->servers.count, sizeof *servers);
     json_auto_t *hosts = json_array();
     struct export export = {
         .survey = survey, .servers = servers, .hosts = hosts, .description = "Written by dfs cluster scenario."};

@@ -44,7 +44,7 @@ static void clients_close(struct clients *clients)
 
 static enum dfs_status read_sessions(struct cli_session *cluster, struct clients *clients)
 {
-    CLI_OWNED struct dfs_m_sessions_page *page = nullptr;
+    DFS_OWNED struct dfs_m_sessions_page *page = nullptr;
     struct dfs_m_sessions from = {};
 
     do {
@@ -65,7 +65,7 @@ static enum dfs_status read_sessions(struct cli_session *cluster, struct clients
 /* Reads what a session holds, or what it has open. */
 static enum dfs_status read_holds(struct cli_session *cluster, uint64_t id, bool open_files, struct holds *holds)
 {
-    CLI_OWNED struct dfs_m_sessions_page *page = nullptr;
+    DFS_OWNED struct dfs_m_sessions_page *page = nullptr;
     struct dfs_m_sessions from = {.session = id, .open_files = open_files};
     enum dfs_status status;
 

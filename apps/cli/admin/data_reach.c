@@ -72,9 +72,9 @@ void cli_data_reach_report(struct cli_session *session, dfs_time_ns deadline, bo
 {
     CLI_SCOPED(cli_servers) servers = cli_servers_fetch_quietly(session);
     CLI_SCOPED(cli_servers) failed = {};
-    CLI_OWNED struct dfs_addr *addrs = dfs_alloc_zero_array(servers.count, sizeof *addrs);
-    CLI_OWNED enum dfs_dial_result *results = dfs_alloc_zero_array(servers.count, sizeof *results);
-    CLI_OWNED size_t *positions = dfs_alloc_zero_array(servers.count, sizeof *positions);
+    DFS_OWNED struct dfs_addr *addrs = dfs_alloc_zero_array(servers.count, sizeof *addrs);
+    DFS_OWNED enum dfs_dial_result *results = dfs_alloc_zero_array(servers.count, sizeof *results);
+    DFS_OWNED size_t *positions = dfs_alloc_zero_array(servers.count, sizeof *positions);
     size_t count = 0;
     size_t untested = 0;
 

@@ -52,7 +52,7 @@ static void add_row(struct rows *rows, const struct dfs_recommendation *recommen
 
 static enum dfs_status compare(struct cli_session *session, const char *what, struct rows *rows)
 {
-    CLI_OWNED struct dfs_m_settings_done *done = nullptr;
+    DFS_OWNED struct dfs_m_settings_done *done = nullptr;
     const enum dfs_status status = cli_call_settings(session, what, nullptr, &done);
 
     for (size_t i = 0; status == DFS_OK && i < dfs_recommendations_count; i++) {

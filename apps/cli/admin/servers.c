@@ -66,7 +66,7 @@ static void add_from_page(struct cli_servers *servers, const struct dfs_profile 
 
 enum dfs_status cli_servers_fetch(struct cli_session *session, const char *what, struct cli_servers *servers)
 {
-    CLI_OWNED struct dfs_m_nodes_2_page *page = nullptr;
+    DFS_OWNED struct dfs_m_nodes_2_page *page = nullptr;
     struct dfs_m_nodes_2 from = {};
 
     DFS_ASSERT(servers->count == 0);

@@ -130,7 +130,7 @@ static void add_classes(struct dfs_w_file_class *sums, const struct dfs_w_file_c
 
 static enum dfs_status read_domains(struct cli_session *session, const char *what, struct cli_survey *survey)
 {
-    CLI_OWNED struct dfs_m_domains_page *page = nullptr;
+    DFS_OWNED struct dfs_m_domains_page *page = nullptr;
     struct dfs_m_domains from = {};
 
     do {
@@ -146,7 +146,7 @@ static enum dfs_status read_domains(struct cli_session *session, const char *wha
 
 static enum dfs_status read_census(struct cli_session *session, const char *what, struct cli_survey *survey)
 {
-    CLI_OWNED struct dfs_m_census_page *page = nullptr;
+    DFS_OWNED struct dfs_m_census_page *page = nullptr;
     struct dfs_m_census from = {};
 
     do {
@@ -166,7 +166,7 @@ static enum dfs_status read_census(struct cli_session *session, const char *what
 
 enum dfs_status cli_survey_take(struct cli_session *session, const char *what, struct cli_survey *survey)
 {
-    CLI_OWNED struct dfs_m_settings_done *done = nullptr;
+    DFS_OWNED struct dfs_m_settings_done *done = nullptr;
     enum dfs_status status = cli_call_health(session, what, nullptr, &survey->health);
 
     survey->settings = json_object();

@@ -34,7 +34,7 @@ static void add_page(struct cli_without *without, const struct dfs_m_without_pag
 enum dfs_status cli_without_ask(struct cli_session *session, const char *what, struct cli_stopping *typed,
                                 struct cli_without *without)
 {
-    CLI_OWNED struct dfs_m_without_page *page = nullptr;
+    DFS_OWNED struct dfs_m_without_page *page = nullptr;
     struct dfs_m_without ask = {
         .nodes = typed->nodes, .nodes_count = typed->count, .hosts = typed->hosts, .hosts_count = typed->hosts_count};
 

@@ -92,7 +92,7 @@ static void print_json(const struct dfs_m_space_done *space)
 static enum dfs_status show_space(struct cli *cli, const struct df *given)
 {
     const bool has_path = cli->operands_count > 0;
-    CLI_OWNED struct dfs_m_space_done *space = nullptr;
+    DFS_OWNED struct dfs_m_space_done *space = nullptr;
     char path[DFS_PATH_BYTES_MAX + 1];
     enum dfs_status status = DFS_OK;
 

@@ -63,8 +63,8 @@ static int compare(const void *a, const void *b)
 static enum dfs_status list(struct cli *cli, const struct quota *given)
 {
     struct cli_usage_table table = {.is_json = cli->json, .has_limits = true};
-    CLI_OWNED struct dfs_quota_page *page = dfs_alloc_zero(sizeof *page);
-    CLI_OWNED struct dfs_usage *all = nullptr;
+    DFS_OWNED struct dfs_quota_page *page = dfs_alloc_zero(sizeof *page);
+    DFS_OWNED struct dfs_usage *all = nullptr;
     size_t count = 0;
     enum dfs_status status = cli_connect(cli, "quota");
 

@@ -22,7 +22,7 @@ static void add(struct versions *versions, struct dfs_w_version version)
 static bool add_removed(struct cli_session *session, const struct removed *removed, struct versions *versions)
 {
     const struct dfs_m_stat request = {.path = dfs_text_of(removed->path), .version = removed->version};
-    CLI_OWNED struct dfs_m_stat_done *stat = nullptr;
+    DFS_OWNED struct dfs_m_stat_done *stat = nullptr;
     const enum dfs_status status = cli_call_stat(session, "STAT", &request, &stat);
 
     if (status != DFS_OK)
@@ -107,7 +107,7 @@ static void print_text(struct cli_session *session, const char *path, const stru
 
 static enum dfs_status list_versions(struct cli *cli)
 {
-    CLI_OWNED struct dfs_m_versions_page *page = nullptr;
+    DFS_OWNED struct dfs_m_versions_page *page = nullptr;
     struct versions versions = {};
     char what[DFS_PATH_BYTES_MAX + 16];
     const char *path;

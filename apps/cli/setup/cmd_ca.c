@@ -338,7 +338,7 @@ static enum dfs_status list(const struct order *order)
     enum dfs_status status;
 
     if (order->given.config != nullptr) {
-        CLI_OWNED char *directory = dfs_path_beside(order->given.config, ".");
+        DFS_OWNED char *directory = dfs_path_beside(order->given.config, ".");
 
         status = cli_host_session_begin(directory, 0, "CERTIFICATES", &cli->session);
     } else {

@@ -68,7 +68,7 @@ static enum dfs_status count_inode(const struct tree_run *run, struct usage *usa
     struct cli_session *session = run->remote.session;
     const struct dfs_w_source *old = &inode->old;
     const struct dfs_w_source *now = successor_of(inode);
-    CLI_OWNED struct dfs_m_extents_page *page = nullptr;
+    DFS_OWNED struct dfs_m_extents_page *page = nullptr;
     struct dfs_spans_list lost = {.at = nullptr};
     struct dfs_spans_list data = {.at = nullptr};
     char what[DFS_PATH_BYTES_MAX + 16];

@@ -100,7 +100,7 @@ static enum dfs_status check_command(struct command *command)
 static enum dfs_status check_sealing(struct command *command, const char *what)
 {
     const struct dfs_m_space request = {.path = dfs_text_of("")};
-    CLI_OWNED struct dfs_m_space_done *space = nullptr;
+    DFS_OWNED struct dfs_m_space_done *space = nullptr;
     enum dfs_status status = cli_call_space(&command->other, what, &request, &space);
 
     if (status != DFS_OK || space->seals != 0)
@@ -115,7 +115,7 @@ static enum dfs_status check_sealing(struct command *command, const char *what)
 /* Finds what would otherwise show only after hours of copying. */
 static enum dfs_status check_other(struct command *command)
 {
-    CLI_OWNED struct dfs_m_snapshots_page *page = nullptr;
+    DFS_OWNED struct dfs_m_snapshots_page *page = nullptr;
     char what[DFS_PATH_BYTES_MAX + 16];
 
     (void)snprintf(what, sizeof what, "MIRROR %s", command->target);
@@ -223,7 +223,7 @@ static enum dfs_status copy(struct command *command)
 /* The target identifies a mirror, together with the profile of its cluster and the snapshots that it copies. */
 static void report(struct command *command, enum dfs_status status)
 {
-    CLI_OWNED char *path = dfs_path_absolute(command->is_local ? command->mirror.store.path : command->to_profile);
+    DFS_OWNED char *path = dfs_path_absolute(command->is_local ? command->mirror.store.path : command->to_profile);
     const char *failure = cli_last_failure();
     size_t bytes = strlen(path);
     struct dfs_conf_text detail = {};

@@ -59,7 +59,7 @@ static void print_change(const struct cli *cli, const struct order *order, const
 
 static enum dfs_status set_snapshot(struct cli *cli, struct dfs_m_set_snapshot request, const char *done)
 {
-    CLI_OWNED struct dfs_m_changed *changed = nullptr;
+    DFS_OWNED struct dfs_m_changed *changed = nullptr;
     struct order order;
     enum dfs_status status = take_order(cli, &order);
 
@@ -97,7 +97,7 @@ CLI_COMMAND_WITH(snapshot_create, run_create, create, create_options, .required 
 /* Without a duration, it ends the holds. */
 static enum dfs_status keep_snapshot(struct cli *cli, const char *duration, const char *done)
 {
-    CLI_OWNED struct dfs_m_changed *changed = nullptr;
+    DFS_OWNED struct dfs_m_changed *changed = nullptr;
     struct dfs_m_keep_snapshot request = {.ends_holds = duration == nullptr};
     struct order order;
     enum dfs_status status = take_order(cli, &order);
@@ -143,7 +143,7 @@ static const struct cli_option schedule_options[] = {
 
 static enum dfs_status run_schedule(struct cli *cli, const struct schedule *given)
 {
-    CLI_OWNED struct dfs_m_changed *changed = nullptr;
+    DFS_OWNED struct dfs_m_changed *changed = nullptr;
     struct order order;
     enum dfs_status status = take_order(cli, &order);
 
@@ -196,7 +196,7 @@ static int by_creation(const void *a, const void *b)
 /* `folder` nullptr: all that the account may read. */
 static enum dfs_status read_listing(struct cli *cli, const char *folder, struct listing *listing)
 {
-    CLI_OWNED struct dfs_m_snapshots_page *page = nullptr;
+    DFS_OWNED struct dfs_m_snapshots_page *page = nullptr;
     struct dfs_m_snapshots request = {.path = dfs_text_of(""),
                                       .is_all = folder == nullptr,
                                       .of_schedules = 1,

@@ -183,8 +183,8 @@ static enum dfs_status collect(const struct cli *cli, struct transfer *transfer)
 
         if (status != DFS_OK)
             return status;
-        CLI_OWNED char *base = dfs_path_base(path);
-        CLI_OWNED char *below = dfs_path_join(local, dfs_path_unescape(base));
+        DFS_OWNED char *base = dfs_path_base(path);
+        DFS_OWNED char *below = dfs_path_join(local, dfs_path_unescape(base));
 
         transfer_add(transfer, is_below ? below : local, path, DFS_SIZE_UNKNOWN);
     }

@@ -127,7 +127,7 @@ static bool has_name(const char *base)
 /* As with rsync, patterns see a directory's own name if it is stored under that name, and was typed without a slash. */
 static const char *top_of(const struct put *put, const char *local, char ret_top[PATH_MAX])
 {
-    CLI_OWNED char *base = dfs_path_base(local);
+    DFS_OWNED char *base = dfs_path_base(local);
 
     ret_top[0] = '\0';
     if (put->nests && has_name(base) && !dfs_tree_is_directory(local))
@@ -137,7 +137,7 @@ static const char *top_of(const struct put *put, const char *local, char ret_top
 
 static bool is_excluded(const struct put *put, const char *local)
 {
-    CLI_OWNED char *base = dfs_path_base(local);
+    DFS_OWNED char *base = dfs_path_base(local);
     char top[PATH_MAX];
     const char *name = base;
 
@@ -148,7 +148,7 @@ static bool is_excluded(const struct put *put, const char *local)
 
 static enum dfs_status add_source(struct put *put, const char *local, const char *path)
 {
-    CLI_OWNED char *base = dfs_path_base(local);
+    DFS_OWNED char *base = dfs_path_base(local);
     const bool is_input = strcmp(local, "-") == 0;
     const bool is_directory = !is_input && dfs_directory_exists(local);
     const bool is_nested = put->nests && has_name(base);

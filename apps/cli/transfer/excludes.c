@@ -80,10 +80,10 @@ enum dfs_status tree_option_exclude_from(struct cli *cli, const struct cli_optio
     options->has_exclude_from = true;
     if (file == nullptr)
         return refuse_file(cli, path, strerror(errno));
-    CLI_OWNED char *raw = dfs_alloc(FILE_BYTES_MAX + 1);
+    DFS_OWNED char *raw = dfs_alloc(FILE_BYTES_MAX + 1);
     const size_t bytes = fread(raw, 1, FILE_BYTES_MAX + 1, file);
     const int error = ferror(file) != 0 ? errno : 0;
-    CLI_OWNED char *text = dfs_alloc_zero(2 * bytes + 1);
+    DFS_OWNED char *text = dfs_alloc_zero(2 * bytes + 1);
 
     if (file != stdin)
         (void)fclose(file);

@@ -15,7 +15,7 @@ static bool limits_trash(const struct dfs_usage *quota, const char *path)
 
 static void warn_of_limit(struct cli_session *session, const char *path)
 {
-    CLI_OWNED struct dfs_quota_page *page = dfs_alloc_zero(sizeof *page);
+    DFS_OWNED struct dfs_quota_page *page = dfs_alloc_zero(sizeof *page);
     const struct dfs_usage *found = nullptr;
     char name[CLI_SHOWN_BYTES];
     char size[CLI_SIZE_BYTES];
@@ -37,7 +37,7 @@ static void warn_of_limit(struct cli_session *session, const char *path)
 void trash_warn_of_gaps(struct cli_session *session, const char *path, uint64_t since_ms)
 {
     char until[CLI_TIME_BYTES];
-    CLI_OWNED struct dfs_m_space_done *space = nullptr;
+    DFS_OWNED struct dfs_m_space_done *space = nullptr;
 
     session->quiet = true;
     if (cli_call_space(session, "RESTORE", nullptr, &space) == DFS_OK)

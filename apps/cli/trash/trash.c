@@ -69,7 +69,7 @@ static int compare(const void *a, const void *b)
 enum dfs_status trash_read(struct cli_session *session, const struct trash_query *query, struct trash *ret_trash)
 {
     struct dfs_m_trash request = {.prefix = dfs_text_of(query->prefix), .wants_trees = 1};
-    CLI_OWNED struct dfs_m_trash_page *page = nullptr;
+    DFS_OWNED struct dfs_m_trash_page *page = nullptr;
     char what[TRANSFER_WHAT_BYTES];
     enum dfs_status status;
 
