@@ -95,7 +95,6 @@ static bool refuse_read_only(struct dfs_meta *meta, const struct meta_request *r
     return finish(meta, request, meta_status(DFS_READ_ONLY, words));
 }
 
-/* Finds the session and the targets. A change that was made before they went is still answered as it was then. */
 /* An outcome does not keep the words of its reply. These take their place, so that a retry gets the same reason. */
 static const char *words_again(const struct meta_outcome *earlier)
 {
@@ -106,6 +105,7 @@ static const char *words_again(const struct meta_outcome *earlier)
     return dfs_status_words(earlier->status);
 }
 
+/* Finds the session and the targets. A change that was made before they went is still answered as it was then. */
 static bool resolve(struct dfs_meta *meta, struct meta_request *request)
 {
     enum dfs_status status = find_session(meta, request);
