@@ -14,7 +14,7 @@ from harness import Cluster, expect, program, run, wait_until
 from ports import free_ports
 from move_journal import files_of, share_journal
 
-COVERS = ["apps/cli/setup/cluster_metadata.*", "apps/cli/setup/cluster_files.*"]
+COVERS = ["apps/cli/setup/cmd_another.c"]
 TIER = "gate"
 
 

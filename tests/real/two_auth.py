@@ -11,7 +11,7 @@ import harness
 from harness import expect, program, run, wait_until
 from setup import Site
 
-COVERS = ["apps/cli/setup/cluster_auth.*", "apps/dfs_auth.c"]
+COVERS = ["apps/cli/setup/cmd_another.c", "apps/dfs_auth.c"]
 TIER = "gate"
 
 

@@ -1,5 +1,5 @@
-#include "apps/cli/setup/cluster_secret.h"
-
+/* dfs cluster secret: begins a new data secret for the files that are sealed from now on, or declares one lost. */
+#include "apps/cli/host/options.h"
 #include "apps/common/setup/making.h"
 #include "apps/common/control/call.h"
 #include "apps/common/control/primary.h"
@@ -194,8 +194,20 @@ static void print_lost(const char *file, uint32_t number)
         file, number, number);
 }
 
-enum dfs_status cluster_secret(const struct cli *cli, const char *config_dir, const char *lost)
+struct given {
+    const char *config_dir;
+    const char *lost;
+};
+
+static const struct cli_option option_list[] = {
+    CLUSTER_CONFIG_DIR(given, config_dir),
+    CLI_TEXT(given, lost, "lost", 0, "NUMBER", "mark secret NUMBER as lost, so that dfs-meta starts without it"),
+};
+
+static enum dfs_status run_secret(const struct cli *cli, const struct given *given)
 {
+    const char *config_dir = cli_given_or(given->config_dir, SERVICE_CONFIG_DIR);
+    const char *lost = given->lost;
     struct dfs_why why = {.text = ""};
     uint32_t number = 0;
 
@@ -218,5 +230,7 @@ enum dfs_status cluster_secret(const struct cli *cli, const char *config_dir, co
             "New files will use the new secret. Existing files still need the old secrets, so keep all lines.\n",
             config->data_secrets, number, next_step(config_dir));
     dfs_free(config);
-    return status == DFS_OK ? DFS_OK : cli_fail("cluster secret", status, why.text);
+    return cli_report("cluster secret", status, &why);
 }
+
+CLI_COMMAND_WITH(cluster_secret, run_secret, given, option_list);

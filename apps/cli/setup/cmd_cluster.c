@@ -1,12 +1,9 @@
-/* The subcommands of dfs cluster, apart from init (../host/cmd_init.c). */
+/* dfs cluster token, and the command lines of dfs cluster backup, verify and restore (../backup). */
 #include "apps/cli/admin/host_session.h"
 #include "apps/cli/admin/without.h"
 #include "apps/cli/backup/commands.h"
 #include "apps/cli/host/options.h"
 #include "apps/cli/local/local.h"
-#include "apps/cli/setup/cluster_auth.h"
-#include "apps/cli/setup/cluster_metadata.h"
-#include "apps/cli/setup/cluster_secret.h"
 #include "apps/cli/setup/join_token.h"
 #include "apps/common/control/local.h"
 #include "apps/common/os/file.h"
@@ -21,8 +18,6 @@ struct given {
     const char *data_dir;
     const char *expires;
     const char *replace;
-    const char *out;
-    const char *lost;
 };
 
 struct command {
@@ -151,7 +146,6 @@ static enum dfs_status on_archive(struct command *command,
 
 /* The command line ------------------------------------------------------------------------------------------------- */
 
-#define OPTION_OUT CLI_TEXT(command, given.out, "out", 0, "DIR", "write the new server's files to this new directory")
 #define OPTION_PASSPHRASE_FILE \
     CLI_TEXT(command, backup.passphrase_file, "passphrase-file", 0, "FILE", \
              "read the passphrase from FILE; default: ask for it", .group = 1)
@@ -196,23 +190,6 @@ static const struct cli_option restore_options[] = {
     CLI_FLAG(command, backup.yes, "yes", 0, "on a former control host, set its old files aside without asking"),
 };
 
-static const struct cli_option secret_options[] = {
-    CLUSTER_CONFIG_DIR(command, given.config_dir),
-    CLI_TEXT(command, given.lost, "lost", 0, "NUMBER",
-             "mark secret NUMBER as lost, so that dfs-meta starts without it"),
-};
-
-static const struct cli_option metadata_options[] = {
-    CLUSTER_CONFIG_DIR(command, given.config_dir),
-    OPTION_OUT,
-};
-
-static const struct cli_option auth_options[] = {
-    CLUSTER_ADDRESS(command, given.address),
-    CLUSTER_CONFIG_DIR(command, given.config_dir),
-    OPTION_OUT,
-};
-
 static struct command *with_defaults(const struct cli *cli, struct command *command)
 {
     command->cli = cli;
@@ -252,40 +229,6 @@ static enum dfs_status run_restore(struct cli *cli, struct command *command)
     return on_archive(with_defaults(cli, command), cluster_restore);
 }
 
-static enum dfs_status run_secret(struct cli *cli, struct command *command)
-{
-    return cluster_secret(cli, with_defaults(cli, command)->config_dir, command->given.lost);
-}
-
-static enum dfs_status check_other_server(const struct command *command)
-{
-    if (command->given.out == nullptr)
-        return cli_refuse_missing(command->cli, "option --out DIR");
-    if (control_has_peers(command->config_dir))
-        return cli_bad_usage(command->cli, "this cluster has control hosts; add one with: dfs control token NAME");
-    return DFS_OK;
-}
-
-static enum dfs_status run_metadata(struct cli *cli, struct command *command)
-{
-    const enum dfs_status status = check_other_server(with_defaults(cli, command));
-
-    if (status != DFS_OK)
-        return status;
-    return cluster_metadata(cli, command->config_dir, cli->operands[0], command->given.out);
-}
-
-static enum dfs_status run_auth(struct cli *cli, struct command *command)
-{
-    enum dfs_status status = check_other_server(with_defaults(cli, command));
-
-    if (status == DFS_OK)
-        status = cluster_take_address(cli, command->given.address, command->address);
-    if (status != DFS_OK)
-        return status;
-    return cluster_auth(cli, command->config_dir, cli->operands[0], command->address, command->given.out);
-}
-
 CLI_COMMAND_WITH(cluster_token, run_token, command, token_options, .close = close_command);
 CLI_COMMAND_WITH(cluster_backup, run_backup, command, backup_options, .close = close_command,
                  .required = {"argument FILE"});
@@ -293,7 +236,3 @@ CLI_COMMAND_WITH(cluster_verify, run_verify, command, verify_options, .close = c
                  .required = {"argument FILE"});
 CLI_COMMAND_WITH(cluster_restore, run_restore, command, restore_options, .close = close_command,
                  .required = {"argument FILE"});
-CLI_COMMAND_WITH(cluster_secret, run_secret, command, secret_options, .close = close_command);
-CLI_COMMAND_WITH(cluster_metadata, run_metadata, command, metadata_options, .close = close_command,
-                 .required = {"argument HOST"});
-CLI_COMMAND_WITH(cluster_auth, run_auth, command, auth_options, .close = close_command, .required = {"argument HOST"});
