@@ -349,6 +349,15 @@ static enum dfs_status remove_host(struct removal *removal)
 
 /* The result ------------------------------------------------------------------------------------------------------- */
 
+/* A standby reports for another moment that it cannot reach the removed host. */
+static bool may_concern_host(const struct dfs_m_health_done *health)
+{
+    for (uint32_t i = 0; i < health->checks_count; i++)
+        if (strcmp(health->checks[i].name.at, "CANNOT_RESTART") == 0)
+            return true;
+    return health->metadata_count > health->control_hosts_count || health->engine_members > health->control_hosts_count;
+}
+
 /* Otherwise the next dfs status would advise to remove the host. */
 static void await_status(struct cli_session *session)
 {
@@ -356,13 +365,9 @@ static void await_status(struct cli_session *session)
     DFS_OWNED struct dfs_m_health_done *health = nullptr;
 
     session->quiet = true;
-    while (cli_call_health(session, WHAT, &(struct dfs_m_health){}, &health) == DFS_OK) {
-        const bool is_listed = health->metadata_count > health->control_hosts_count ||
-                               health->engine_members > health->control_hosts_count;
-
-        if (!is_listed || dfs_real_mono() - began >= STATUS_NS || pause_for(session, POLL_NS) != DFS_OK)
+    while (cli_call_health(session, WHAT, &(struct dfs_m_health){}, &health) == DFS_OK && may_concern_host(health))
+        if (dfs_real_mono() - began >= STATUS_NS || pause_for(session, POLL_NS) != DFS_OK)
             return;
-    }
 }
 
 static void print_result(const struct removal *removal, const struct host_inventory *before)
