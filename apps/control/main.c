@@ -106,38 +106,31 @@ static int check(const char *directory)
 static int run(int argc, char **argv)
 {
     struct dfs_options options = {.program = PROGRAM, .list = option_list, .count = OPTION_COUNT};
-    const char *directory = SERVICE_CONFIG_DIR;
-    const char *export_file = NULL;
-    bool only_checks = false;
+    const char *values[OPTION_COUNT] = {[OPTION_CONFIG_DIR] = SERVICE_CONFIG_DIR};
     struct dfs_why why;
-    int at;
 
-    while ((at = dfs_options_next(&options, argc, argv)) == OPTION_CONFIG_DIR || at == OPTION_EXPORT ||
-           at == OPTION_CHECK) {
-        if (at == OPTION_CHECK)
-            only_checks = true;
-        else
-            *(at == OPTION_EXPORT ? &export_file : &directory) = options.value;
-    }
-    if (at == OPTION_HELP) {
+    if (!dfs_options_collect(&options, argc, argv, values))
+        return dfs_status_exit_code(DFS_BAD_USAGE);
+    const char *directory = values[OPTION_CONFIG_DIR];
+    const char *export_file = values[OPTION_EXPORT];
+
+    if (values[OPTION_HELP] != nullptr) {
         (void)printf("usage: " PROGRAM " [OPTION...]\n"
                      "The control agent runs this host's etcd member, and carries out the dfs control commands.\n"
                      "It also writes the nightly backups, if the cluster has the setting backup_recipient.\n\n");
         dfs_options_help(option_list, OPTION_COUNT);
         return 0;
     }
-    if (at == OPTION_VERSION) {
+    if (values[OPTION_VERSION] != nullptr) {
         (void)printf(PROGRAM " " DFS_VERSION DFS_COMMIT "\n");
         return 0;
     }
-    if (at == DFS_OPTIONS_BAD)
-        return dfs_status_exit_code(DFS_BAD_USAGE);
     if (options.arguments_count > 0) {
         (void)fprintf(stderr, PROGRAM ": unexpected argument \"%s\"; see --help\n",
                       dfs_quote_text(options.arguments[0]).text);
         return dfs_status_exit_code(DFS_BAD_USAGE);
     }
-    if (only_checks)
+    if (values[OPTION_CHECK] != nullptr)
         return check(directory);
     enum dfs_status status = take_directory(directory, &why);
 

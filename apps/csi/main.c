@@ -118,22 +118,19 @@ int main(int argc, char **argv)
     struct dfs_options options = {.program = CSI_PROGRAM, .list = option_list, .count = OPTION_COUNT};
     const char *values[OPTION_COUNT] = {[SOCKET] = "", [ROOT] = ROOT_DEFAULT, [CRASH_AFTER] = "0"};
     int rc = 0;
-    int at;
 
     dfs_output_begin();
     dfs_program_hide_memory();
-    while ((at = dfs_options_next(&options, argc, argv)) >= 0 && at < HELP)
-        values[at] = options.value;
-    if (at == HELP) {
+    if (!dfs_options_collect(&options, argc, argv, values)) {
+        rc = dfs_status_exit_code(DFS_BAD_USAGE);
+    } else if (values[HELP] != nullptr) {
         (void)printf("usage: " CSI_PROGRAM " controller|node --socket FILE [OPTION...]\n"
                      "       " CSI_PROGRAM " recover ID [OPTION...]\n"
                      "The Kubernetes volume driver. The controller manages volumes, and a node binds them into pods.\n"
                      "recover brings a deleted volume back from the trash.\n\n");
         dfs_options_help(option_list, OPTION_COUNT);
-    } else if (at == VERSION) {
+    } else if (values[VERSION] != nullptr) {
         (void)printf(CSI_PROGRAM " " DFS_VERSION DFS_COMMIT "\n");
-    } else if (at == DFS_OPTIONS_BAD) {
-        rc = dfs_status_exit_code(DFS_BAD_USAGE);
     } else {
         rc = run(&options, values);
     }

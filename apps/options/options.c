@@ -124,6 +124,20 @@ static size_t form(const struct dfs_option *option, bool letters, char *text, si
                             option->value != NULL ? " " : "", option->value != NULL ? option->value : "");
 }
 
+bool dfs_options_collect(struct dfs_options *options, int argc, char **argv, const char *values[])
+{
+    int at;
+
+    while ((at = dfs_options_next(options, argc, argv)) >= 0) {
+        const struct dfs_option *option = &options->list[at];
+
+        values[at] = option->value != nullptr ? options->value : "";
+        if (strcmp(option->name, "help") == 0 || strcmp(option->name, "version") == 0)
+            break;
+    }
+    return at != DFS_OPTIONS_BAD;
+}
+
 void dfs_options_help(const struct dfs_option *list, size_t count)
 {
     char text[64];

@@ -46,6 +46,10 @@ struct dfs_options {
 
 int dfs_options_next(struct dfs_options *options, int argc, char **argv);
 
+/* For a program whose options need no reader. Stores each value at the option's position in the list, and "" for a
+ * flag. It reads nothing after --help or --version. false: it has printed a mistake. */
+bool dfs_options_collect(struct dfs_options *options, int argc, char **argv, const char *values[]);
+
 /* Prints the list to standard output, aligned. */
 void dfs_options_help(const struct dfs_option *list, size_t count);
 
