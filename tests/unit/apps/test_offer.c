@@ -122,6 +122,7 @@ static void test_control_hosts_are_counted_once(void **)
     assert_true(offer_admits_control(&token, "h3"));
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

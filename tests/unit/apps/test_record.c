@@ -101,6 +101,7 @@ static void test_token_keeps_what_it_admits(void **)
     expect_json(control_write_token(&token), text);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {

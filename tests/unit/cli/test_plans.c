@@ -324,6 +324,7 @@ static void test_restore(void **)
     assert_true(restored > 0);
 }
 
+/* Tier: quick. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {
