@@ -120,6 +120,9 @@ def test_refusals_change_nothing() -> None:
         h2.run("echo '/dev/sdz /srv ext4 nofail 0 2' >/etc/fstab")
         foreign = other.json("dfs cluster init --disk /srv/disk1")["join"]
         other.refuses("dfs cluster init --disk /srv/disk1 --recommended", "dfs config recommend --apply")
+        other.run("""sed -i.saved 's/"metadata": \\(".*"\\)/"metadata": [\\1]/' /etc/dfs/disk1.json""")
+        other.refuses("dfs cluster init --disk /srv/disk1", 'key "metadata": must be an address')
+        other.run("mv /etc/dfs/disk1.json.saved /etc/dfs/disk1.json")
         other.refuses(f"dfs cluster init --disk /srv/disk1 --backup-recipient {RECIPIENT}", "set backup_recipient")
         secret = line.split()[4]
         h2.refuses(line.replace(secret, secret[:-5]), "malformed")

@@ -28,7 +28,7 @@ static struct control_configs read_configs(const char *config_dir, bool wants_al
         CONTROL_SCOPED(config) config = control_load_config(config_dir, entry->d_name);
 
         /* A profile has the key "metadata" too. */
-        if (wants_all || (config.metadata[0] != '\0' && config.data_dir[0] != '\0'))
+        if (wants_all || (config.has_metadata && config.has_data_dir))
             (void)json_object_setn(configs, entry->d_name, (size_t)(suffix - entry->d_name), config.source);
     }
     if (open != NULL)

@@ -42,6 +42,17 @@ static json_t *write_flag(const void *value)
     return json_boolean(*(const bool *)value);
 }
 
+static bool read_presence(json_t *json, void *value)
+{
+    *(bool *)value = json != nullptr;
+    return true;
+}
+
+static json_t *write_presence(const void *)
+{
+    return nullptr;
+}
+
 static bool read_number(json_t *json, void *value)
 {
     *(uint64_t *)value = (uint64_t)json_integer_value(json);

@@ -27,9 +27,11 @@ struct control_optional {
     uint64_t value;
 };
 
-/* X(name, type): the types of a field, apart from records. An optional text is nullptr if it is missing. */
+/* X(name, type): the types of a field, apart from records. An optional text is nullptr if it is missing. A presence
+ * tells whether the key has a value of any type, and is not written. */
 #define CONTROL_TYPES(X) \
     X(flag, bool) \
+    X(presence, bool) \
     X(number, uint64_t) \
     X(optional_number, struct control_optional) \
     X(text, const char *) \
