@@ -496,6 +496,7 @@ def test_witness_and_secrets() -> None:
         site.first.configure("auth", certificate_lifetime="1m")
         h1 = site.start()
         h2, witness = site.host("h2").join(h1), site.host("w").join(h1, "--witness")
+        witness.bad("not a witness", "host", "list")
         h1.wait_for_voters(3)
         wait_until(lambda: all("renewed the certificate" in host.log("control") for host in site.all), 90,
                    "certificates are renewed")

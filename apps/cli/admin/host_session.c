@@ -54,6 +54,11 @@ struct manner {
 static enum dfs_status connect_as_host(const struct control_local *local, struct manner manner,
                                        struct cli_session *session, struct dfs_fault *ret_fault)
 {
+    if (local->is_witness) {
+        *ret_fault = (struct dfs_fault){.status = DFS_DENIED,
+                                        .words = "run this command on a control host that is not a witness"};
+        return DFS_DENIED;
+    }
     const struct dfs_map_key key = dfs_map_key_of_daemon(&local->meta);
     const struct dfs_addr own = control_own_address(local->meta_listen);
     const uint64_t timeout_ms = (uint64_t)local->meta.settings.request_timeout_ns / DFS_MILLISECONDS;
