@@ -327,8 +327,10 @@ static enum dfs_status call_meta(const struct control_local *local, const struct
     const struct dfs_id node = host >= 0 ? hosts->at[host].meta_node : local->node;
     struct control_route route = control_route_to(local, NULL);
 
-    route.to =
-        host < 0 || dfs_id_equal(&node, &local->node) ? control_own_address(local->meta_listen) : hosts->at[host].meta;
+    route.to = control_own_address(local->meta_listen);
+    /* Once the journal is in etcd, a server with a loopback address listens only there. */
+    if (host >= 0 && (!dfs_id_equal(&node, &local->node) || dfs_address_is_loopback(&hosts->at[host].meta)))
+        route.to = hosts->at[host].meta;
     route.node = &node;
     route.timeout_ns = CONTROL_CALL_NS;
     call.route = &route;
