@@ -130,6 +130,8 @@ def test_refusals_change_nothing() -> None:
         h2.refuses(line.replace(secret, foreign.split()[4]), "another cluster")
         h2.refuses(line.replace(secret, h1.run("dfs cluster token").strip()), "dfs node join")
         h2.refuses(f"dfs node join h1 --token {secret} --disk /srv/disk1", "dfs join")
+        h2.refuses(f"dfs node join h1 --token {h1.run('dfs cluster token').strip()} --disk /srv/disk1 "
+                   "--zone $(printf '\\377')", "UTF-8")
         h2.refuses(line + " --name h1", "already a control host")
         h2.refuses(line + " --name 'a b'", "invalid host name")
         h2.refuses(line + " --allow-http", "no gateway")

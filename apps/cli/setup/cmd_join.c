@@ -181,11 +181,8 @@ static enum dfs_status write_config(const struct join *join, json_t *old, struct
             config, json_pack("{s:s, s:s, s:s}", "auth", join->auth, "metadata", join->metadata, "ca", "ca.pem"));
     else if (given->metadata != nullptr)
         (void)json_object_set_new(config, "metadata", json_string(join->metadata));
-    if (json_object_update_new(config, json_pack("{s:s+, s:s+, s:s}", "certificate", join->name, ".pem", "key",
-                                                 join->name, ".pem", "data_dir", join->disk)) != 0) {
-        json_decref(config);
-        config = nullptr; /* a path is not UTF-8, which making_json reports */
-    }
+    (void)json_object_update_new(config, json_pack("{s:s+, s:s+, s:s}", "certificate", join->name, ".pem", "key",
+                                                   join->name, ".pem", "data_dir", join->disk));
     if (is_new || given->file_name != nullptr) {
         (void)json_object_del(config, "name");
         (void)json_object_set_new(config, "name", name_of(join));
@@ -437,6 +434,11 @@ static enum dfs_status take(struct join *join)
     join->config_dir = cli_given_or(join->given.config_dir, SERVICE_CONFIG_DIR);
     join->disk = dfs_path_absolute(join->given.disk);
     join->name = dfs_path_base(cli_given_or(join->given.file_name, join->disk));
+    json_auto_t *texts = json_pack("[s, s, s, s]", join->disk, join->name, cli_given_or(join->given.zone, ""),
+                                   cli_given_or(join->given.host, ""));
+
+    if (texts == nullptr)
+        return cli_bad_usage(cli, "the path of --disk, --name, --zone and --host must be valid UTF-8");
     if (!node_join_name_is_free(join->name) ||
         (join->given.file_name != NULL && strchr(join->given.file_name, '/') != NULL))
         return cli_bad_usage(cli, "invalid data server name \"%s\"; use another --name",
