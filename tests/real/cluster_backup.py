@@ -18,7 +18,8 @@ from control import Host, Site
 from etcd_rig import is_installed
 from harness import expect, program, run, wait_until
 
-COVERS = ["apps/cli/backup/*", "apps/common/backup/*", "apps/cli/setup/cmd_cluster.c", "apps/control/restored.*"]
+COVERS = ["apps/cli/backup/*", "apps/common/backup/*", "apps/cli/setup/cmd_cluster.c", "apps/control/restored.*",
+          "apps/cli/plans/restore.c", "apps/cli/setup/server_files.*"]
 TIER = "gate"
 ECDSA_KEY = ("ecdsa-sha2-nistp256 AAAAE2VjZHNhLXNoYTItbmlzdHAyNTYAAAAIbmlzdHAyNTYAAABBBPqPNwVZ"
              "syp7B0EXLoudHn+yTvCEbBPC76MVT7+V3CsW8NYfBQZ5fEo57tOaoZ7vfkXzSXSq527cn2quP0p3lgE=")

@@ -17,7 +17,7 @@ from releases import previous_programs
 from setup import Site
 
 COVERS = ["apps/cli/admin/recommend.*", "apps/cli/admin/cmd_config.c", "apps/cli/local/*local.*", "apps/dfs_meta.c",
-          "apps/cli/setup/cmd_cluster.c", "core/setup/recommended.*", "core/meta/persist/settings.*"]
+          "apps/cli/host/cmd_init.c", "core/setup/recommended.*", "core/meta/persist/settings.*"]
 TIER = "gate"
 
 DEFAULTS = {"mount_mode": "posix", "ack": "available", "trash_when_full": "expire", "risky_copies": "refuse"}

@@ -19,6 +19,7 @@ import ports
 from harness import COMMAND_S, expect, program, run, wait_until
 
 COVERS = ["apps/cli/setup/cmd_cluster.c", "apps/cli/setup/cmd_join.c", "apps/cli/setup/cmd_ca.c",
+          "apps/cli/host/cmd_init.c", "apps/cli/setup/first_servers.*", "apps/cli/setup/server_files.*",
           "apps/cli/setup/join_token.*", "apps/common/setup/making.*", "apps/common/setup/service.*",
           "apps/common/auth/authority.*", "apps/common/auth/renewal.*", "apps/common/os/owner.*", "net_real/ca.*"]
 TIER = "gate"

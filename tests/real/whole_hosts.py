@@ -17,7 +17,7 @@ from harness import expect, wait_until
 from lan_rig import DISKS, Host, Lan, Writer, wait_until_well
 
 COVERS = ["apps/cli/host/*", "apps/control/newcomer.c", "apps/common/control/host_token.*",
-          "apps/common/control/primary.*"]
+          "apps/common/control/primary.*", "apps/common/control/offer.*", "apps/cli/plans/*"]
 TIER = "soak"
 RECIPIENT = "age18lr6qae5z88g8p7t52j2psrk04hthawupa4kd2hdam0g0a2nu9fqnjz4c9"
 
