@@ -218,9 +218,8 @@ static enum dfs_status drain(struct removal *removal)
     enum dfs_status status = DFS_OK;
 
     /* A second Ctrl-C, or one during the removal of the control role, ends this process before back_out. */
-    tell(
-        removal,
-        "draining the host; after an interruption, that continues until you repeat this command, or run dfs node undrain\n");
+    tell(removal, "draining the host; after an interruption, that continues until you repeat this command, "
+                  "or run dfs node undrain\n");
     for (uint32_t i = 0; i < removal->stopping.count && status == DFS_OK; i++) {
         removal->is_marked[i] |= !removal->host->servers.at[i].is_draining;
         facts->has_own_drain |= removal->is_marked[i];
