@@ -370,8 +370,14 @@ static enum dfs_status await_roles(struct join *join, bool has_added_control)
     host_progress_print(&progress, "repeat this command, which checks that they work");
     if (!progress.is_working)
         return DFS_OK;
-    (void)printf("%s has joined, and is working:%s%s%s\n", join->name, roles.is_control ? " control" : "",
-                 join->disks.count > 0 ? " data" : "", roles.is_gateway ? " gateway" : "");
+    (void)printf("%s has joined, and is working:", join->name);
+    if (roles.is_control)
+        (void)printf(" control");
+    if (join->disks.count > 0)
+        (void)printf(" data");
+    if (roles.is_gateway)
+        (void)printf(" gateway");
+    (void)printf("\n");
     if (has_added_control && missing > 0)
         (void)printf("For failover, %d more control host%s must join.\n", missing, cli_plural((uint64_t)missing));
     return DFS_OK;

@@ -83,6 +83,19 @@ static void judge_disk(const struct host_disk *disk, const struct dfs_id *node,
     }
 }
 
+/* A host with a trouble of its own is not waited for. */
+static void judge_standbys(const struct control_progress_reply *reply, struct lack *lack)
+{
+    for (const struct control_host *host = reply->list.at; host < reply->list.at + reply->list.count; host++) {
+        const bool is_sound = control_serves(host) && control_text_at(&reply->troubles, host->name) == nullptr;
+
+        if (is_sound && !host->has_metadata) {
+            dfs_why_set(&lack->why, "the metadata server of %s does not have the metadata yet", host->name);
+            return;
+        }
+    }
+}
+
 /* With three hosts, the join is complete only when there is failover. */
 static void judge_control(struct waiter *waiter, const struct control_progress_reply *reply, struct lack *lack)
 {
@@ -110,10 +123,8 @@ static void judge_control(struct waiter *waiter, const struct control_progress_r
         dfs_why_set(&lack->why, "this host's metadata server does not have the metadata yet");
     else if (trouble != nullptr)
         dfs_why_set(&lack->why, "this control host is %s", *trouble);
-    for (int i = 0; i < hosts->count && wants_etcd && lack->why.text[0] == '\0'; i++)
-        if (control_serves(&hosts->at[i]) && !hosts->at[i].has_metadata &&
-            control_text_at(&reply->troubles, hosts->at[i].name) == nullptr)
-            dfs_why_set(&lack->why, "the metadata server of %s does not have the metadata yet", hosts->at[i].name);
+    else if (wants_etcd)
+        judge_standbys(reply, lack);
 }
 
 static struct lack find_lack(struct waiter *waiter)
