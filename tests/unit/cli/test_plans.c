@@ -169,7 +169,9 @@ static void test_join(void **)
         assert_int_equal(plan.status, DFS_OK);
         assert_int_equal(plan.count, 0);
         facts.offer = DFS_DENIED; /* the token has expired since */
-        assert_int_equal(plan_join(&facts).count, 0);
+        plan = plan_join(&facts);
+        assert_int_equal(plan.count, 0);
+        assert_true(plan.status == DFS_OK || facts.standing != CONTROL_MEMBER);
     }
     assert_true(changed > 0);
 }
