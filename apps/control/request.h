@@ -9,7 +9,7 @@ enum request_senders : uint8_t {
     SENDERS_THIS_HOST,     /* a command with this host's metadata key */
     SENDERS_CONTROL_HOSTS, /* by the leader's list; also witnesses */
     SENDERS_FORWARDERS,    /* those that stay and are no witnesses, while this host runs the primary auth server */
-    SENDERS_HOST_TOKENS,   /* whoever has a host token that was created here */
+    SENDERS_HOST_TOKENS,   /* any sender with a host token that was created here */
     SENDERS_ANYONE         /* the handler checks the sender itself */
 };
 

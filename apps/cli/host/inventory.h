@@ -32,13 +32,14 @@ struct host_inventory {
  * `config_dir` may be nullptr. */
 enum dfs_status host_connect(struct cli *cli, const char *config_dir);
 
+/* These fill an empty list, which the caller closes in any case. They print their failures. */
 enum dfs_status host_servers_read(struct cli_session *session, const char *what, struct control_servers *servers);
 enum dfs_status host_inventory_read(struct cli_session *session, const char *config_dir, struct host_inventory *hosts);
 void host_inventory_close(struct host_inventory *hosts);
 
 /* Whether `typed` is the host's name or IP address. */
 bool host_is_called(const struct host *host, const char *typed);
-/* Reports that no host is called so, or several are. */
+/* The result points into `hosts`. Prints a failure if no host, or more than one, has this name or address. */
 enum dfs_status host_inventory_find(const struct host_inventory *hosts, const char *typed,
                                     const struct host **ret_host);
 

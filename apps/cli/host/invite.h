@@ -23,7 +23,8 @@ struct host_invitation {
     struct dfs_conf_text line;
 };
 
-/* Stores a token that admits what `record` says, and activates this host's agent. `invitation` has its address. */
+/* Stores a token that admits what `record` says, and activates this host's agent. The caller sets the
+ * invitation's address, and closes it in any case. A failure is printed. */
 enum dfs_status host_invite(const struct control_local *local, struct control_token record, uint64_t life_s,
                             struct host_invitation *invitation);
 json_t *host_invitation_json(const struct host_invitation *invitation);

@@ -71,7 +71,7 @@ static void test_missing_file_has_the_defaults(void **)
     assert_string_equal(config.data_dir, "");
 }
 
-/* An agent sends the data secrets to whoever names a number, even 0. */
+/* The key itself requests the data secrets, even with the value 0. */
 static void test_only_a_set_number_is_sent(void **)
 {
     CONTROL_SCOPED(state_request) zero = control_read_state_request(json_of("{'highest_secret':0}"));
