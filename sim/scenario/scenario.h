@@ -23,6 +23,10 @@
 #include "sim/scenario/hosts.h"
 #include "sim/scenario/operation.h"
 #include "core/wire/shard.h"
+#include "sim/scenario/holds.h"
+#include "sim/scenario/operator.h"
+#include "sim/scenario/s3.h"
+#include "sim/scenario/without.h"
 
 #include <jansson.h>
 
@@ -177,27 +181,6 @@ struct sim_own {
     bool zone_seen, capacity_seen, joins_seen, stored_seen;
 };
 
-/* Preloaded files of one size and replication. */
-#define SIM_HOLDS_GROUPS_MAX 100
-struct sim_holds_group {
-    int64_t files;
-    int64_t file_bytes;
-    int64_t block_bytes; /* 0: as the cluster cuts files */
-    int64_t replication; /* 0: the cluster's */
-    bool coded;
-};
-
-/* Files that are there at time 0 (run/holds.h). */
-struct sim_holds_words {
-    int64_t data_bytes; /* 0: `full` says it */
-    int64_t files;      /* 0: data_bytes or `full` says it */
-    int64_t full_ppb;   /* 0 too: there are none */
-    int64_t file_bytes;
-    int64_t block_bytes;                                 /* 0: as the cluster cuts files */
-    struct sim_holds_group groups[SIM_HOLDS_GROUPS_MAX]; /* instead of all the above */
-    size_t groups_count;
-};
-
 /* What a mount keeps. */
 struct sim_mount_words {
     int64_t stage_bytes;
@@ -263,120 +246,6 @@ struct sim_cluster_words {
     bool colocated;
     bool auth_handover;
     bool replication_seen;
-};
-
-/* The checkers that a scenario can turn off: all of sim/checkers/table.c. X(name) */
-#define SIM_CHECKER_MAP(X) \
-    X(acked_data) \
-    X(reads_never_go_back) \
-    X(linearizable) \
-    X(eviction_time) \
-    X(no_false_eviction) \
-    X(ring) \
-    X(copies) \
-    X(progress) \
-    X(orphans) \
-    X(accounting) \
-    X(one_primary) \
-    X(authority) \
-    X(limits) \
-    X(zones) \
-    X(shards) \
-    X(tree) \
-    X(references) \
-    X(snapshots) \
-    X(close_to_open) \
-    X(close_told) \
-    X(append_once) \
-    X(posix_names) \
-    X(posix_data) \
-    X(locks) \
-    X(journal) \
-    X(orders) \
-    X(sealed) \
-    X(tags) \
-    X(versions) \
-    X(exits) \
-    X(standbys) \
-    X(power_cut) \
-    X(in_sync) \
-    X(cluster_settings) \
-    X(migration) \
-    X(discovery) \
-    X(sessions) \
-    X(successors) \
-    X(mirror) \
-    X(status) \
-    X(health) \
-    X(metrics) \
-    X(accounts) \
-    X(commands) \
-    X(replies) \
-    X(retries) \
-    X(resources) \
-    X(quotas) \
-    X(trash) \
-    X(lifecycle) \
-    X(s3_object) \
-    X(s3_list) \
-    X(s3_uploads) \
-    X(s3_expiry) \
-    X(s3_versions) \
-    X(sync_result) \
-    X(sync_steps) \
-    X(sync_bytes)
-
-/* Why each checker is off; "": it is on. */
-#define SIM_WITHOUT_BYTES 256
-struct sim_without {
-#define X(checker) char checker[SIM_WITHOUT_BYTES];
-    SIM_CHECKER_MAP(X)
-#undef X
-};
-
-/* What the simulated operator does (sim/operator). Zero turns an activity off. */
-struct sim_operator_words {
-    int64_t status_ns;
-    int64_t accounts_ns;
-    int64_t features_ns;
-    int64_t snapshots_ns;
-    int64_t backups_ns;
-    int64_t commands;
-    int64_t quotas;
-    int64_t lifecycle;
-    int64_t lifecycle_acls;
-    int64_t reboots;
-    int64_t lost_replies_ppb;
-    bool resolve;
-    bool shutdown;
-};
-
-/* The S3 gateways and their workload (sim/s3). */
-struct sim_s3_words {
-    int64_t gateways; /* 0: none, and the rest has no meaning */
-    int64_t requests;
-    int64_t site_requests;
-    int64_t vault_requests;
-    int64_t programs;
-    struct dfs_spread size;
-    int64_t flaws_ppb;
-    int64_t remove_key_ns; /* 0: never */
-    int64_t within_ns;     /* 0: no limit */
-    /* for struct dfs_s3_limits */
-    int64_t exchanges;
-    int64_t accounts;
-    int64_t piece_bytes;
-    int64_t small_bytes;
-    int64_t download_bytes;
-    int64_t spare_upload_bytes;
-    int64_t spare_buffer_bytes;
-    int64_t part_min_bytes;
-    int64_t silence_ns;
-    int64_t key_check_ns;
-    int64_t sweep_ns;
-    int64_t upload_keep_ns;
-    int64_t setting_ns;
-    int64_t day_ns;
 };
 
 /* Random tree commands (sim/sync). */

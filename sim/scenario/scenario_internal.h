@@ -87,6 +87,7 @@ extern const struct dfs_keytable sim_own_table;
 extern const struct dfs_keytable sim_holds_table;
 extern const struct dfs_keytable sim_holds_group_table;
 extern const struct dfs_keytable sim_without_table;
+extern const struct dfs_keytable sim_operator_table;
 extern const struct dfs_keytable sim_s3_table;
 extern const struct dfs_keytable sim_trees_table;
 extern const struct dfs_keytable sim_mirror_table;
