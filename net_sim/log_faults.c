@@ -14,7 +14,7 @@ void sim_log_majority(struct sim_log *log, bool has)
 
 void sim_log_member_down(struct sim_log *log, uint32_t member, bool is_down)
 {
-    DFS_ASSERT(log->is_spread && member < SIM_LOG_MEMBERS);
+    DFS_ASSERT(log->is_spread && member < log->members);
     if (log->is_down[member] != is_down)
         sim_trace_mix(log->world, log->places[member]->index, UINT64_C(18) << 40 | 2 | is_down);
     log->is_down[member] = is_down;

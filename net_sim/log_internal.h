@@ -55,9 +55,12 @@ struct sim_log {
     struct sim_log *next; /* of the world */
     struct sim_world *world;
     struct sim_host *place; /* of the first member */
-    struct sim_host *places[SIM_LOG_MEMBERS];
+    struct sim_host *places[SIM_LOG_MEMBERS_MAX];
+    struct sim_host *hosts[SIM_LOG_MEMBERS_MAX]; /* as in struct sim_log_seat */
+    uint32_t members;
+    uint32_t failed_members;
     bool is_spread;
-    bool is_down[SIM_LOG_MEMBERS];
+    bool is_down[SIM_LOG_MEMBERS_MAX];
     uint8_t *asks; /* by the index of a host: the member that it asks at present */
     size_t asks_count;
     struct sim_log_options options;

@@ -9,9 +9,12 @@
 #include "net_sim/log_internal.h"
 
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
 
 #include <stdio.h>
 #include <string.h>
+
+#define MEMBERS_IN_ONE_PLACE 3
 
 /* What an operation takes on a link beside its records and its batch. */
 #define MESSAGE_BYTES 256
@@ -41,7 +44,8 @@ struct sim_log *sim_log_new(struct sim_world *world, const char *name, const str
     log->world = world;
     log->options = options != NULL ? *options : sim_log_options_default();
     log->place = sim_host_add(world, name, addr, &nobody);
-    for (uint32_t i = 0; i < SIM_LOG_MEMBERS; i++)
+    log->members = MEMBERS_IN_ONE_PLACE;
+    for (uint32_t i = 0; i < log->members; i++)
         log->places[i] = log->place;
     log->has_majority = true;
     log->next = world->logs;
@@ -65,44 +69,99 @@ struct sim_host *sim_log_place(const struct sim_log *log)
 
 /* Members ---------------------------------------------------------------------------------------------------------- */
 
-void sim_log_spread(struct sim_log *log, uint32_t sites, const struct dfs_addr addrs[SIM_LOG_MEMBERS - 1])
+void sim_log_spread(struct sim_log *log, const struct sim_log_seat *seats, uint32_t count, uint32_t failed)
 {
-    DFS_ASSERT(!log->is_spread && log->operations == 0 && sites > 0);
-    for (uint32_t i = 1; i < SIM_LOG_MEMBERS; i++) {
-        struct sim_host_options options = sim_host_options_default();
+    DFS_ASSERT(!log->is_spread && log->operations == 0 && count > 0 && count <= SIM_LOG_MEMBERS_MAX);
+    for (uint32_t i = 0; i < count; i++) {
+        const struct sim_host_options options = sim_host_options_default();
         char name[32];
 
-        options.site = i % sites;
         (void)snprintf(name, sizeof name, "%s%u", sim_host_name(log->place), i + 1);
-        log->places[i] = sim_host_add(log->world, name, &addrs[i - 1], &options);
+        if (i > 0)
+            log->places[i] = sim_host_add(log->world, name, &seats[i].addr, &options);
+        log->hosts[i] = seats[i].host;
+        log->places[i]->site = seats[i].host != NULL ? seats[i].host->site : seats[i].site;
     }
+    log->members = count;
+    log->failed_members = failed;
     log->is_spread = true;
+}
+
+/* Operations are not sent packet by packet, so a link that loses everything must count as cut. */
+static bool is_cut(struct sim_host *from, struct sim_host *to)
+{
+    return sim_blocked(from, to) || sim_link_get(from, to)->loss_ppb >= SIM_PPB_ONE;
 }
 
 static bool are_in_contact(struct sim_host *a, struct sim_host *b)
 {
-    return !sim_blocked(a, b) && !sim_blocked(b, a);
+    return !is_cut(a, b) && !is_cut(b, a);
 }
 
-/* The member with which this one has a majority, one of its own site if possible; NULL: it is cut off from both. */
-static struct sim_host *peer_of(const struct sim_log *log, uint32_t member)
+static bool has_joined(const struct sim_log *log, uint32_t member)
+{
+    const struct sim_host *host = log->hosts[member];
+
+    return host == NULL || host->log != log || sim_host_lives(host) > 0;
+}
+
+static bool member_runs(const struct sim_log *log, uint32_t member)
+{
+    const struct sim_host *host = log->hosts[member];
+
+    if (log->is_down[member] || !has_joined(log, member))
+        return false;
+    return host == NULL || sim_host_lives(host) == 0 || (sim_host_is_up(host) && !sim_host_is_paused(host));
+}
+
+static uint32_t majority_of(const struct sim_log *log)
+{
+    uint32_t voters = log->failed_members;
+
+    for (uint32_t i = 0; i < log->members; i++)
+        voters += has_joined(log, i);
+    return voters / 2 + 1;
+}
+
+bool sim_log_members_suffice(const struct sim_log *log)
+{
+    uint32_t running = 0;
+
+    for (uint32_t i = 0; i < log->members; i++)
+        running += member_runs(log, i);
+    return running >= majority_of(log);
+}
+
+/* The other members with which one has a majority. */
+struct peers {
+    struct sim_host *places[SIM_LOG_MEMBERS_MAX];
+    uint32_t count;
+    bool suffice;
+};
+
+/* Those of its own site answer first. */
+static struct peers peers_of(const struct sim_log *log, uint32_t member)
 {
     struct sim_host *own = log->places[member];
-    struct sim_host *found = NULL;
+    const uint32_t needed = log->is_spread ? majority_of(log) - 1 : 0;
+    struct peers peers = {.count = 0};
 
-    for (uint32_t i = 0; i < SIM_LOG_MEMBERS; i++) {
-        struct sim_host *other = log->places[i];
+    for (uint32_t round = 0; round < 2; round++) {
+        for (uint32_t i = 0; i < log->members && peers.count < needed; i++) {
+            struct sim_host *other = log->places[i];
+            const bool is_due = (other->site == own->site) == (round == 0);
 
-        if (i != member && !log->is_down[i] && (found == NULL || other->site == own->site) &&
-            are_in_contact(own, other))
-            found = other;
+            if (is_due && i != member && member_runs(log, i) && are_in_contact(own, other))
+                peers.places[peers.count++] = other;
+        }
     }
-    return found;
+    peers.suffice = peers.count == needed;
+    return peers;
 }
 
 static bool member_works(const struct sim_log *log, uint32_t member)
 {
-    return log->has_majority && !log->is_down[member] && (!log->is_spread || peer_of(log, member) != NULL);
+    return log->has_majority && member_runs(log, member) && peers_of(log, member).suffice;
 }
 
 static uint8_t *asked_by(struct sim_log *log, const struct sim_host *host)
@@ -115,28 +174,40 @@ static uint8_t *asked_by(struct sim_log *log, const struct sim_host *host)
     return &log->asks[host->index];
 }
 
+static uint32_t member_for(struct sim_log *log, const struct sim_host *host)
+{
+    for (uint32_t i = 0; i < log->members; i++) {
+        if (log->hosts[i] == host && member_works(log, i))
+            return i;
+    }
+    return *asked_by(log, host);
+}
+
 /* The server asks the next member from now on, unless another of its operations has changed that already. */
 static void turn_from(const struct sim_log_pending *pending)
 {
     uint8_t *asked = asked_by(pending->log, pending->host);
 
     if (pending->log->is_spread && *asked == pending->member)
-        *asked = (uint8_t)((*asked + 1) % SIM_LOG_MEMBERS);
+        *asked = (uint8_t)((*asked + 1) % pending->log->members);
 }
 
 static struct dfs_log_engine_state engine_as_seen_by(const struct sim_log *log, struct sim_host *host,
-                                                     struct dfs_log_member ret_members[SIM_LOG_MEMBERS])
+                                                     struct dfs_log_member ret_members[SIM_LOG_MEMBERS_MAX])
 {
-    static const char *const names[SIM_LOG_MEMBERS] = {"etcd1", "etcd2", "etcd3"};
-    struct dfs_log_engine_state engine = {
-        .members = SIM_LOG_MEMBERS, .bytes = sim_log_state_size(&log->state), .quota_bytes = log->options.quota_bytes};
+    static const char *const names[SIM_LOG_MEMBERS_MAX] = {"etcd1", "etcd2", "etcd3", "etcd4", "etcd5",
+                                                           "etcd6", "etcd7", "etcd8", "etcd9"};
+    struct dfs_log_engine_state engine = {.bytes = sim_log_state_size(&log->state),
+                                          .quota_bytes = log->options.quota_bytes};
 
-    for (uint32_t i = 0; i < SIM_LOG_MEMBERS; i++) {
+    for (uint32_t i = 0; i < log->members; i++) {
+        if (!has_joined(log, i))
+            continue;
         const bool is_present = !log->is_spread || (member_works(log, i) && are_in_contact(host, log->places[i]));
 
-        ret_members[i] = (struct dfs_log_member){.name = names[i],
-                                                 .is_leader = is_present && engine.members_present == 0,
-                                                 .failure = is_present ? NULL : "unreachable"};
+        ret_members[engine.members++] = (struct dfs_log_member){.name = names[i],
+                                                                .is_leader = is_present && engine.members_present == 0,
+                                                                .failure = is_present ? NULL : "unreachable"};
         engine.members_present += is_present;
     }
     return engine;
@@ -154,7 +225,7 @@ static struct sim_log_pending *pending_new(struct sim_host *host, const struct d
     pending->end = (struct sim_item){.kind = SIM_ITEM_LOG_END};
     pending->log = log;
     pending->host = host;
-    pending->member = *asked_by(log, host);
+    pending->member = member_for(log, host);
     pending->life = host->life;
     pending->number = ++host->log_number;
     pending->tries = 0;
@@ -255,13 +326,30 @@ static dfs_duration_ns travel(const struct sim_log_pending *pending, struct sim_
                (1 + sim_below(sim_draw(world, link->key, SIM_DRAW_LOG_RETRY, pending->number), RETRY_ROUND_TRIPS));
 }
 
-/* How long the member waits for a second one. */
+/* The same between a server and its member, in either direction. Within one host, only a fault of the link takes time. */
+static dfs_duration_ns travel_to_member(const struct sim_log_pending *pending, struct sim_host *from,
+                                        struct sim_host *to, size_t bytes)
+{
+    const bool is_local = pending->log->hosts[pending->member] == pending->host;
+
+    if (is_local && sim_link_get(from, to) == sim_link_plain(from, to))
+        return 0;
+    return travel(pending, from, to, bytes);
+}
+
+/* How long the member waits for a majority. */
 static dfs_duration_ns agreement_time(const struct sim_log_pending *pending, size_t bytes)
 {
     struct sim_host *own = sim_log_member_of(pending);
-    struct sim_host *peer = pending->log->is_spread ? peer_of(pending->log, pending->member) : NULL;
+    const struct peers peers = peers_of(pending->log, pending->member);
+    dfs_duration_ns longest = 0;
 
-    return peer == NULL ? 0 : travel(pending, own, peer, bytes) + travel(pending, peer, own, 0);
+    for (uint32_t i = 0; i < peers.count; i++) {
+        const dfs_duration_ns there = travel(pending, own, peers.places[i], bytes);
+
+        longest = dfs_max(longest, there + travel(pending, peers.places[i], own, 0));
+    }
+    return longest;
 }
 
 static void item_push(struct sim_log_pending *pending, struct sim_item *item, dfs_time_ns at)
@@ -300,8 +388,8 @@ static void log_submit(void *ctx, const struct dfs_log_op *op)
         if (verdict.fault != SIM_LOG_FINE)
             pending->fault = verdict.fault;
     }
-    way = travel(pending, host, sim_log_member_of(pending), bytes) + agreement_time(pending, bytes) + verdict.delay +
-          sim_in_range(sim_draw(world, host->key, SIM_DRAW_LOG, pending->number), log->options.latency);
+    way = travel_to_member(pending, host, sim_log_member_of(pending), bytes) + agreement_time(pending, bytes) +
+          verdict.delay + sim_in_range(sim_draw(world, host->key, SIM_DRAW_LOG, pending->number), log->options.latency);
     if (pending->fault == SIM_LOG_LATE)
         way += patience + sim_in_range(sim_draw(world, host->key, SIM_DRAW_LOG_LATE, pending->number),
                                        (struct sim_range){.min = 0, .max = SIM_LOG_LATE_MAX_NS});
@@ -461,7 +549,7 @@ static void answer(struct sim_log_pending *pending, enum dfs_status status)
                 .status = status,
                 .certificate_s = pending->log->expires_s},
     };
-    struct dfs_log_member members[SIM_LOG_MEMBERS];
+    struct dfs_log_member members[SIM_LOG_MEMBERS_MAX];
     struct dfs_log_told *told = NULL;
 
     if (status == DFS_UNAVAILABLE || status == DFS_NO_SPACE)
@@ -558,7 +646,7 @@ void sim_log_on_item(struct sim_log_pending *pending)
         return;
     }
     if (!pending->is_done) {
-        if (!member_works(log, pending->member) || sim_blocked(pending->host, place)) {
+        if (!member_works(log, pending->member) || is_cut(pending->host, place)) {
             again_later(pending);
             return;
         }
@@ -567,10 +655,11 @@ void sim_log_on_item(struct sim_log_pending *pending)
             pending_unref(pending);
             return;
         }
-        sim_push(world, &pending->item, world->now + travel(pending, place, pending->host, shown_bytes(pending)));
+        sim_push(world, &pending->item,
+                 world->now + travel_to_member(pending, place, pending->host, shown_bytes(pending)));
         return;
     }
-    if (!pending->is_answered && sim_blocked(place, pending->host)) { /* an answer in the inbox has arrived */
+    if (!pending->is_answered && is_cut(place, pending->host)) { /* an answer in the inbox has arrived */
         again_later(pending);
         return;
     }

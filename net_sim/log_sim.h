@@ -1,12 +1,13 @@
 /*
  * log_sim.h - a simulated log: the journal that several metadata servers share (core/env/log.h).
  *
- * It stands for a whole engine of three members that people trust, and is one object. An operation travels to a member,
+ * It stands for a whole engine of several members that people trust, and is one object. An operation travels to a member,
  * is carried out there at one moment, and its answer travels back. The place of a member is a host without a machine. So
  * links and partitions between it and the servers count as between any two hosts; what ports share does not.
  *
- * All members share one place, unless the log is spread over sites. Then a member works only while it is in contact with
- * another one, and each operation takes a round trip to that one. A server asks the same member until it does not answer.
+ * Three members share one place, unless the log is spread. Then a member works only while it is in contact with a
+ * majority, and each operation takes a round trip to that. A member may run on a host: it is down while that host is down
+ * or paused. A server asks the member on its own host if that works, and otherwise another one until it does not answer.
  *
  * The log outlives the machines that use it. faults.h lists its faults.
  */
@@ -24,7 +25,7 @@ struct sim_world;
 struct sim_host;
 struct sim_log;
 
-#define SIM_LOG_MEMBERS 3
+#define SIM_LOG_MEMBERS_MAX 9
 
 /* Who discards the history. */
 enum sim_log_compaction {
@@ -49,9 +50,20 @@ struct sim_log_options sim_log_options_default(void);
 struct sim_log *sim_log_new(struct sim_world *world, const char *name, const struct dfs_addr *addr,
                             const struct sim_log_options *options);
 
-/* Gives each member a place of its own: member i, from 0, is in site i mod `sites`. The new hosts are called `name`2 and
- * so on, and have the addresses `addrs`. Before the first operation. */
-void sim_log_spread(struct sim_log *log, uint32_t sites, const struct dfs_addr addrs[SIM_LOG_MEMBERS - 1]);
+/* Where a member runs. */
+struct sim_log_seat {
+    /* NULL: a host of its own. The member on a host that uses the log joins when that host first starts. */
+    struct sim_host *host;
+    uint32_t site;        /* without a host */
+    struct dfs_addr addr; /* of its place; the first member keeps the log's */
+};
+
+/* Gives each member a place of its own. The new hosts are called `name`2 and so on. `failed` further members count for
+ * the majority, but never run. Before the first operation. */
+void sim_log_spread(struct sim_log *log, const struct sim_log_seat *seats, uint32_t count, uint32_t failed);
+
+/* Whether most members run, whatever the network and sim_log_majority do to them. */
+bool sim_log_members_suffice(const struct sim_log *log);
 
 /* The host that stands for it, or for its first member, in links and partitions. */
 struct sim_host *sim_log_place(const struct sim_log *log);
@@ -61,7 +73,7 @@ struct sim_host *sim_log_place(const struct sim_log *log);
 /* Without a majority nothing is carried out. What arrives waits, and is done later or never. */
 void sim_log_majority(struct sim_log *log, bool has);
 
-/* Stops or restarts one member of a log that is spread over sites. */
+/* Stops or restarts one member of a log that is spread. */
 void sim_log_member_down(struct sim_log *log, uint32_t member, bool is_down);
 
 /* Everything that would store something is refused with NO_SPACE. */

@@ -54,7 +54,8 @@ static void add_hardware(struct sim_figures *figures, const struct sim_scenario 
     if (sim_drill_domains(scenario).has_unplaced_control)
         add(figures, "zone of the control hosts", "\"zone\" in cluster.hosts", false, "not the lost one");
     if (scenario->cluster.metadata > 1 && scenario->cluster.journal.machines_count == 0)
-        add(figures, "hosts of etcd", "cluster.journal.machines", false, "the control hosts");
+        add(figures, "hosts of etcd", "cluster.journal.machines", false, "%s",
+            scenario->cluster.journal.external ? "its own" : "the control hosts");
     if (sim_drill_domains(scenario).has_unplaced_auth)
         add(figures, "hosts of the auth servers", "\"machine\" in cluster.hosts", false, "their own");
 }

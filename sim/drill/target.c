@@ -96,7 +96,7 @@ static void note_control(const struct sim_layout *layout, bool loses_machines, s
     target->has_metadata = lost_metas == metas;
     if (metas > 1 && journal->machines_count > 0)
         target->has_etcd = stops_etcd(journal, journal->machines_count, lost_members);
-    else /* each metadata server is taken to be a control host, which runs etcd */
+    else if (!journal->external) /* each metadata server is taken to be a control host, which runs etcd */
         target->has_etcd = metas > 1 && stops_etcd(journal, metas, lost_metas);
     if (layout->counts.has_auth2 && metas >= CONTROL_HOSTS_LEAST && !target->has_metadata &&
         layout->servers[0].host != layout->servers[sim_host_auth2(layout->counts)].host)

@@ -157,65 +157,6 @@ static void restart(struct sim_injection *injection, uint32_t number, struct sim
     sim_injection_effect(injection, host);
 }
 
-/* The number of etcd members that can fail separately. */
-static uint32_t members_count(const struct sim_injection *injection)
-{
-    return counts_of(injection).sites > 1 ? sim_journal_places(counts_of(injection)) : 0;
-}
-
-/* An etcd member is down while any fault stops its site. */
-static void members_update(struct sim_injection *injection)
-{
-    const sim_fault_kinds stopping = SIM_FAULTS_DOWN | UINT64_C(1) << SIM_FAULT_PAUSE;
-
-    for (uint32_t member = 0; member < members_count(injection); member++) {
-        bool is_down = false;
-
-        dfs_list_each(at, &injection->plan->nemesis->injections)
-        {
-            const struct sim_injection *other = dfs_container_of_const(at, struct sim_injection, link);
-
-            is_down |= !other->undone && sim_fault_kinds_have(stopping, other->fault->kind) &&
-                       sim_host_set_has(&other->touched, sim_host_journal(counts_of(injection)) + member);
-        }
-        sim_log_member_down(run_of(injection)->cluster->log, member, is_down);
-    }
-}
-
-static void members_stop(struct sim_injection *injection)
-{
-    const struct sim_host_counts counts = counts_of(injection);
-
-    for (uint32_t member = 0; member < members_count(injection); member++) {
-        if (!sim_host_refs_include_site(&injection->fault->hosts, member % counts.sites))
-            continue;
-        sim_injection_touch(injection, sim_host_journal(counts) + member);
-        sim_injection_effect(injection, sim_run_host(run_of(injection), sim_host_journal(counts) + member));
-    }
-    members_update(injection);
-}
-
-/* A member restarts with its site, or with the metadata server of its control host. */
-static void members_restart(struct sim_injection *injection)
-{
-    const struct sim_host_counts counts = counts_of(injection);
-    struct sim_nemesis *nemesis = injection->plan->nemesis;
-    struct sim_host_set hosts = {{0}};
-
-    sim_host_refs_expand(&injection->fault->hosts, counts, &hosts);
-    for (uint32_t member = 0; member < members_count(injection); member++) {
-        const uint32_t place = sim_host_journal(counts) + member;
-        const uint32_t before = nemesis->touches[place].in_force;
-
-        if (sim_host_refs_include_site(&injection->fault->hosts, member % counts.sites) ||
-            (member < sim_metas_count(counts) && sim_host_set_has(&hosts, sim_host_meta(counts, member))))
-            sim_nemesis_release(nemesis, place, SIM_FAULTS_DOWN);
-        if (nemesis->touches[place].in_force < before)
-            sim_injection_effect(injection, sim_run_host(nemesis->run, place));
-    }
-    members_update(injection);
-}
-
 static void pause_host(struct sim_injection *injection, uint32_t number, struct sim_host *host)
 {
     if (!sim_host_is_up(host))
@@ -305,6 +246,7 @@ static void groups_make(const struct sim_injection *injection, struct groups *gr
 
     memset(groups, 0, sizeof *groups);
     sim_host_groups_expand(fault->groups, fault->groups_count, counts_of(injection), groups->sets);
+    sim_members_group(injection, groups->sets);
     for (uint32_t g = 0; g < fault->groups_count; g++) {
         groups->hosts[g] = dfs_alloc_zero_array(hosts, sizeof(struct sim_host *));
         for (uint32_t i = 0; i < hosts; i++) {
@@ -400,7 +342,7 @@ static void link_follow(struct sim_injection *injection, const struct pair *pair
         const struct sim_injection *other = dfs_container_of_const(at, struct sim_injection, link);
 
         if (other->undone || other->fault->kind != SIM_FAULT_LINK ||
-            !sim_host_set_has(&other->from, pair->from_number) || !sim_host_set_has(&other->to, pair->to_number))
+            !sim_link_covers(other, pair->from_number, pair->to_number))
             continue;
         options = sim_network_options(&other->fault->network, &options);
         own = true;
@@ -416,11 +358,37 @@ static bool is_harmless(const struct sim_network *network)
            network->dribble_ppb == 0 && (network->loss_seen || network->duplicate_seen || network->reorder_seen);
 }
 
+/* Updates the links that etcd uses, which the fault need not name. Returns whether it covers any of them. */
+static bool member_links_follow(struct sim_injection *injection)
+{
+    const struct sim_host_counts counts = counts_of(injection);
+    const uint32_t places = injection->plan->nemesis->places_count;
+    bool covers = false;
+
+    for (uint32_t member = sim_host_journal(counts); member < places; member++) {
+        for (uint32_t other = 0; other < places; other++) {
+            if (other == member || (other < sim_host_journal(counts) && !is_metadata(injection, other)))
+                continue;
+            struct sim_host *own = sim_run_host(run_of(injection), member);
+            struct sim_host *peer = sim_run_host(run_of(injection), other);
+
+            if (!sim_link_covers(injection, member, other) && !sim_link_covers(injection, other, member))
+                continue;
+            link_follow(injection, &(struct pair){member, other, own, peer});
+            link_follow(injection, &(struct pair){other, member, peer, own});
+            covers = true;
+        }
+    }
+    return covers;
+}
+
 /* Sets the injection's sets of hosts, which link_follow reads. */
 static void link_hosts(struct sim_injection *injection)
 {
     sim_host_refs_expand(&injection->fault->from, counts_of(injection), &injection->from);
     sim_host_refs_expand(&injection->fault->to, counts_of(injection), &injection->to);
+    if (member_links_follow(injection) && !is_harmless(&injection->fault->network))
+        sim_injection_touch(injection, sim_host_journal(counts_of(injection)));
 }
 
 static void link_begin(struct sim_injection *injection, const struct pair *pair)
@@ -773,6 +741,7 @@ static void each_pair(struct sim_injection *injection,
 static void link_end(struct sim_injection *injection)
 {
     each_pair(injection, link_follow);
+    (void)member_links_follow(injection);
 }
 
 /*
@@ -789,11 +758,14 @@ struct action {
 };
 
 static const struct action actions[SIM_FAULT_COUNT] = {
-    [SIM_FAULT_CRASH] = {.begin = members_stop, .host = crash, .end = members_update, .end_host = crash_end},
-    [SIM_FAULT_RESTART] = {.begin = members_restart, .host = restart},
-    [SIM_FAULT_PAUSE] = {.begin = members_stop, .host = pause_host, .end = members_update, .end_host = pause_end},
+    [SIM_FAULT_CRASH] = {.begin = sim_members_stop, .host = crash, .end = sim_members_update, .end_host = crash_end},
+    [SIM_FAULT_RESTART] = {.begin = sim_members_restart, .host = restart},
+    [SIM_FAULT_PAUSE] = {.begin = sim_members_stop,
+                         .host = pause_host,
+                         .end = sim_members_update,
+                         .end_host = pause_end},
     [SIM_FAULT_SLOW] = {.host = slow, .end_host = slow_end},
-    [SIM_FAULT_LEAVE] = {.begin = members_stop, .host = leave, .end = members_update, .end_host = leave_end},
+    [SIM_FAULT_LEAVE] = {.begin = sim_members_stop, .host = leave, .end = sim_members_update, .end_host = leave_end},
     [SIM_FAULT_PARTITION] = {.begin = partition, .end = partition_end},
     [SIM_FAULT_LINK] = {.begin = link_hosts, .pair = link_begin, .end = link_end},
     [SIM_FAULT_DROP] = {.begin = sim_injection_filter, .end = filter_end},

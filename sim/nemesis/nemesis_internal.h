@@ -104,6 +104,7 @@ struct sim_recovery {
 struct sim_nemesis {
     struct sim_run *run;
     struct sim_fault_records *records;
+    struct sim_etcd etcd;
     struct sim_planned *planned;
     size_t planned_count;
     struct dfs_list injections;
@@ -192,6 +193,16 @@ bool sim_backup_is_restored_by(const struct sim_planned *plan);
 void sim_backup_schedule(const struct sim_planned *plan);
 bool sim_backup_is_complete(const struct sim_planned *plan);
 struct sim_disk *sim_backup_unpack(const struct sim_planned *plan, const struct sim_node *node); /* onto a new disk */
+
+/* nemesis_etcd.c */
+/* A crash, pause or leave of a site, its end, and a restart, for the members that have hosts of their own. */
+void sim_members_stop(struct sim_injection *injection);
+void sim_members_update(struct sim_injection *injection);
+void sim_members_restart(struct sim_injection *injection);
+/* Moves each member to the group of its host, unless the partition names "journal". */
+void sim_members_group(const struct sim_injection *injection, struct sim_host_set *groups);
+/* Whether this `link` fault applies to the link between two places. A member uses the links of its host. */
+bool sim_link_covers(const struct sim_injection *injection, uint32_t from, uint32_t to);
 
 /* nemesis_config.c */
 void sim_injection_configure(struct sim_injection *injection, uint32_t number, struct sim_host *host);

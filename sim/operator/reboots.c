@@ -33,7 +33,6 @@ struct reboots {
     uint64_t draws;
     uint32_t hosts; /* of the scenario */
     struct sim_host_set stopped;
-    bool has_stopped_member[SIM_LOG_MEMBERS];
     struct dfs_id files[FILES_MAX]; /* that were within reach before the last stop */
     uint32_t files_count;
 };
@@ -152,19 +151,6 @@ static void check_operations(struct reboots *self)
 
 /* Hosts ------------------------------------------------------------------------------------------------------------ */
 
-/* Only on several sites are the members of etcd separate. Each is beside the metadata server of its number. */
-static void stop_member(struct reboots *self, const struct sim_node *node)
-{
-    struct sim_cluster *cluster = self->run->cluster;
-
-    for (uint32_t i = 0; i < SIM_LOG_MEMBERS && i < sim_cluster_metas(cluster); i++) {
-        if (cluster->log == NULL || cluster->options.sites < 2 || node != sim_cluster_meta_node(cluster, i))
-            continue;
-        self->has_stopped_member[i] = true;
-        sim_log_member_down(cluster->log, i, true);
-    }
-}
-
 /* Stops the host of this server; NULL: all hosts. */
 static void stop(struct reboots *self, const struct sim_node *beside, bool is_clean)
 {
@@ -183,17 +169,11 @@ static void stop(struct reboots *self, const struct sim_node *beside, bool is_cl
             (void)sim_cluster_stop(node->cluster, node->host, codes[node->role]);
         else
             sim_host_crash(node->host, SIM_UNSYNCED_SEEDED, streams);
-        stop_member(self, node);
     }
 }
 
 static void start_stopped(struct reboots *self)
 {
-    for (uint32_t i = 0; i < SIM_LOG_MEMBERS; i++) {
-        if (self->has_stopped_member[i])
-            sim_log_member_down(self->run->cluster->log, i, false);
-        self->has_stopped_member[i] = false;
-    }
     for (uint32_t i = 0; i < self->hosts; i++) {
         struct sim_host *host = sim_run_host(self->run, i);
 

@@ -256,6 +256,9 @@ bool sim_sample_make(struct sim_scenario *scenario, uint64_t blocks, struct sim_
     shrink_disks(scenario, hold_blocks(&sample, &cluster->holds, &cluster->scale));
     sample.time_stretch = sample.stretch * raise_bandwidth(cluster);
     sample.grace_cut_s = cut_grace(&cluster->settings);
+    /* A drill decides from the real layout whether etcd stops, and the estimate of the risk is about disks alone. */
+    cluster->journal = (struct sim_journal_words){
+        .external = true, .quota_bytes = cluster->journal.quota_bytes, .compaction = cluster->journal.compaction};
     scenario->works_count = 0;
     scenario->faults_count = 0;
     scenario->expects_count = 0;

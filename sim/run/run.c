@@ -26,7 +26,8 @@
 #include "sim/checkers/checkers.h"
 #include "sim/world/exemptions.h"
 #include "sim/replicas/packed.h"
-#include "sim/run/etcd_machines.h"
+#include "sim/nemesis/etcd.h"
+#include "sim/nemesis/features.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -405,6 +406,7 @@ static struct sim_cluster_options cluster_options(const struct sim_scenario *sce
                   .keep_ns = (dfs_duration_ns)scenario->cluster.mount.names_kept_ns},
         .zones = (uint32_t)scenario->cluster.zones,
         .sites = (uint32_t)scenario->cluster.sites,
+        .etcd = sim_scenario_etcd(scenario),
         .journal_quota_bytes = (uint64_t)scenario->cluster.journal.quota_bytes,
         .journal_compaction = (enum sim_log_compaction)scenario->cluster.journal.compaction,
         .settings = scenario->cluster.settings,
@@ -462,7 +464,8 @@ struct sim_run *sim_run_new_at(const struct sim_scenario *scenario, const struct
     sim_run_listen(run, "progress", &copies_hooks, NULL);
     sim_audit_fsck_listen(run);
     sim_audit_rollback_listen(run);
-    sim_etcd_machines_listen(run);
+    sim_etcd_listen(run);
+    sim_features_listen(run);
     if (names_transitions(scenario))
         sim_run_listen(run, "transitions", &transition_hooks, NULL);
     if (options->coverage) {

@@ -69,6 +69,7 @@ struct sim_host_counts {
     uint32_t metadata; /* servers; 0 counts as 1 */
     bool has_auth2;
     uint32_t gateways; /* so many of `clients`, the last ones, are the S3 gateways g1, g2, ... */
+    uint32_t members;  /* of etcd, if any of them runs on one of these hosts; 0: none does */
 };
 
 /* A set of hosts, one bit for each in that order, SIM_HOSTS_MAX in all. */
@@ -78,7 +79,8 @@ struct sim_host_counts {
 #define SIM_GATEWAYS_MAX 4  /* they count as clients */
 #define SIM_METADATA_MAX 5
 #define SIM_AUTH_MAX 2
-#define SIM_JOURNAL_PLACES_MAX 3 /* one for each member */
+#define SIM_JOURNAL_PLACES_MAX 9 /* one for each member */
+#define SIM_ETCD_MEMBERS_USUAL 3
 #define SIM_HOSTS_MAX (SIM_AUTH_MAX + SIM_METADATA_MAX + SIM_DATA_MAX + SIM_CLIENTS_MAX + SIM_JOURNAL_PLACES_MAX)
 
 struct sim_host_set {
@@ -125,13 +127,23 @@ static inline uint32_t sim_host_journal(struct sim_host_counts counts)
     return sim_hosts_count(counts);
 }
 
-/* How many places the journal has, from that number on. With several sites each of its members has its own. */
+/* How many places the journal has, from that number on. Members share one only in an external etcd on one site. */
 static inline uint32_t sim_journal_places(struct sim_host_counts counts)
 {
     if (sim_metas_count(counts) == 1)
         return 0;
-    return counts.sites > 1 ? SIM_JOURNAL_PLACES_MAX : 1;
+    if (counts.members > 0)
+        return counts.members;
+    return counts.sites > 1 ? SIM_ETCD_MEMBERS_USUAL : 1;
 }
+
+/* Where the members of etcd run, by the journal's places. */
+#define SIM_OWN_HOST UINT32_MAX /* a witness, or a member of an external etcd; member i is in site i mod sites */
+struct sim_etcd {
+    uint32_t places;
+    uint32_t hosts[SIM_JOURNAL_PLACES_MAX]; /* numbers */
+    uint32_t failed;                        /* further members, which never run */
+};
 
 /* All that links and partitions reach. */
 static inline uint32_t sim_places_count(struct sim_host_counts counts)

@@ -242,6 +242,12 @@ static const struct dfs_conf_key machine_item = {
     .name = "machine", .type = DFS_KEY_TEXT, .flags = DFS_KEY_FIXED, .min = 1, .size = SIM_LABEL_BYTES};
 
 static const struct dfs_conf_key shared_journal_rows[] = {
+    {.name = "external",
+     .type = DFS_KEY_FLAG,
+     .offset = offsetof(struct sim_journal_words, external),
+     .default_text = "false",
+     .help = "etcd runs on three hosts of its own. By default, the host of each metadata server has a member, which "
+             "shares its faults, and two metadata servers have a witness."},
     {.name = "machines",
      .type = DFS_KEY_LIST,
      .flags = DFS_KEY_FIXED,
@@ -249,15 +255,15 @@ static const struct dfs_conf_key shared_journal_rows[] = {
      .max = DFS_METADATA_MAX,
      .items = &machine_item,
      .grow = grow_machine,
-     SIM_NOT_DRAWN("only drills use it"),
-     .help = "For `dfs-sim drill`: the machine of each etcd member, named as in `hosts`. A drill stops etcd if it "
-             "loses half of them or more; other runs report that as unchecked."},
+     SIM_NOT_DRAWN("it describes a real cluster"),
+     .help = "The machine of each etcd member, named as in `hosts`. A member shares the faults of the metadata server "
+             "on its machine, or else those of the first server there."},
     {.name = "down",
      .type = DFS_KEY_COUNT,
      .offset = offsetof(struct sim_journal_words, down),
      .max = DFS_METADATA_MAX,
-     SIM_NOT_DRAWN("only drills use it"),
-     .help = "For `dfs-sim drill`: the number of etcd members that are already down, and are not in `machines`."},
+     SIM_NOT_DRAWN("it describes a real cluster"),
+     .help = "The number of etcd members that are already down, and are not in `machines`."},
     {.name = "quota",
      .type = DFS_KEY_SIZE,
      .offset = offsetof(struct sim_journal_words, quota_bytes),
@@ -433,7 +439,7 @@ static const struct dfs_conf_key cluster_rows[] = {
      .max = SIM_SITES_MAX,
      .default_text = "1",
      SIM_DRAWN(15, 2, 3),
-     .help = "Number of sites, such as data centers. Zones, clients, metadata servers and the three etcd members are "
+     .help = "Number of sites, such as data centers. Zones, clients, metadata servers and etcd members are "
              "each assigned to the sites round-robin, starting with site-0. The auth server is in site-0."},
     {.name = "capacity",
      .type = DFS_KEY_SIZE,

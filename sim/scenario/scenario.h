@@ -203,6 +203,7 @@ struct sim_mount_words {
 };
 
 struct sim_journal_words {
+    bool external;
     int64_t quota_bytes;
     int compaction;                                   /* enum sim_log_compaction */
     char machines[DFS_METADATA_MAX][SIM_LABEL_BYTES]; /* of the members of etcd */
@@ -397,13 +398,29 @@ static inline bool sim_scenario_hands_auth_over(const struct sim_scenario *scena
     return scenario->cluster.auth_handover && scenario->cluster.auth > 1 && scenario->cluster.metadata > 1;
 }
 
+/* As struct sim_host_counts has it. Two metadata servers have a witness. */
+static inline uint32_t sim_scenario_members(const struct sim_cluster_words *cluster)
+{
+    if (cluster->journal.machines_count > 0)
+        return (uint32_t)cluster->journal.machines_count;
+    if (cluster->journal.external)
+        return 0;
+    return cluster->metadata > SIM_ETCD_MEMBERS_USUAL ? (uint32_t)cluster->metadata : SIM_ETCD_MEMBERS_USUAL;
+}
+
+struct sim_etcd sim_scenario_etcd(const struct sim_scenario *scenario);
+
 static inline struct sim_host_counts sim_scenario_hosts(const struct sim_scenario *scenario)
 {
-    return (struct sim_host_counts){
-        (uint32_t)scenario->cluster.data,  (uint32_t)(scenario->cluster.clients + scenario->s3.gateways),
-        (uint32_t)scenario->cluster.zones, (uint32_t)scenario->cluster.sites,
-        scenario->cluster.zone_of,         (uint32_t)scenario->cluster.metadata,
-        scenario->cluster.auth > 1,        (uint32_t)scenario->s3.gateways};
+    return (struct sim_host_counts){(uint32_t)scenario->cluster.data,
+                                    (uint32_t)(scenario->cluster.clients + scenario->s3.gateways),
+                                    (uint32_t)scenario->cluster.zones,
+                                    (uint32_t)scenario->cluster.sites,
+                                    scenario->cluster.zone_of,
+                                    (uint32_t)scenario->cluster.metadata,
+                                    scenario->cluster.auth > 1,
+                                    (uint32_t)scenario->s3.gateways,
+                                    sim_scenario_members(&scenario->cluster)};
 }
 
 /* How the files that a cluster holds at time 0 are cut, in simulated bytes. */

@@ -709,11 +709,17 @@ static void journal_add(struct sim_cluster *cluster, uint32_t index)
     const struct sim_log_options options = log_options(cluster);
 
     cluster->log = sim_log_new(cluster->world, "journal", &addr, &options);
-    static_assert(SIM_JOURNAL_PLACES_MAX == SIM_LOG_MEMBERS,
-                  "SIM_JOURNAL_PLACES_MAX must equal the number of simulated etcd members");
-    if (cluster->options.sites > 1)
-        sim_log_spread(cluster->log, cluster->options.sites,
-                       (const struct dfs_addr[]){sim_cluster_addr(index + 1), sim_cluster_addr(index + 2)});
+    static_assert(SIM_JOURNAL_PLACES_MAX == SIM_LOG_MEMBERS_MAX, "each member of etcd needs a place");
+    const struct sim_etcd *etcd = &cluster->options.etcd;
+    struct sim_log_seat seats[SIM_LOG_MEMBERS_MAX] = {};
+
+    for (uint32_t i = 0; i < etcd->places; i++) {
+        seats[i] = (struct sim_log_seat){.site = i % cluster->options.sites, .addr = sim_cluster_addr(index + i)};
+        if (etcd->hosts[i] != SIM_OWN_HOST)
+            seats[i].host = sim_world_host_get(cluster->world, etcd->hosts[i]);
+    }
+    if (etcd->places > 1 || seats[0].host != NULL)
+        sim_log_spread(cluster->log, seats, etcd->places, etcd->failed);
     for (uint32_t i = 0; i < sim_cluster_metas(cluster); i++)
         sim_host_log_set(sim_cluster_meta_node(cluster, i)->host, cluster->log);
     sim_world_observe(cluster->world, &observer);

@@ -88,7 +88,8 @@ struct sim_cluster_options {
     bool has_libdfs; /* the other clients have that machine too, as libdfs sets it up */
     uint32_t mounts; /* the first clients have a machine of core/files, and a disk for it */
     uint32_t zones;
-    uint32_t sites;               /* over which the members of the shared journal are spread; 0 counts as 1 */
+    uint32_t sites; /* over which the members of the shared journal are spread; 0 counts as 1 */
+    struct sim_etcd etcd;
     uint64_t journal_quota_bytes; /* 0: no limit */
     enum sim_log_compaction journal_compaction;
     struct dfs_settings settings;

@@ -98,7 +98,7 @@ static void several_metadata_servers_come_after_all_others(void **state)
     assert_true(sim_host_set_has(&sets[1], sim_host_journal(three)));
     assert_false(sim_host_set_has(&sets[0], sim_host_journal(three)));
     sim_host_groups_expand(sites, 2, three, sets);
-    for (uint32_t member = 0; member < SIM_JOURNAL_PLACES_MAX; member++)
+    for (uint32_t member = 0; member < sim_journal_places(three); member++)
         assert_int_equal(sim_host_set_has(&sets[0], sim_host_journal(three) + member), member == 1);
     for (uint32_t host = 0; host < sim_hosts_count(three); host++) {
         struct sim_host_refs refs = {.count = 0};
