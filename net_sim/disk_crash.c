@@ -200,6 +200,7 @@ static void names_apply(struct sim_disk *disk)
         sim_file_name_set(disk, file, fates[i].name);
         sim_name_unref(file->durable_name);
         file->durable_name = fates[i].name;
+        disk->namings++;
         file->version = ++disk->version_last;
         if (file->name == NULL)
             sim_file_close(disk, file);

@@ -22,6 +22,7 @@ void sim_file_name_set(struct sim_disk *disk, struct sim_file *file, struct sim_
         disk->file_count--;
     }
     file->name = name;
+    disk->namings++;
     if (name != NULL) {
         DFS_ASSERT(name->file == NULL && name->disk == disk);
         name->file = file;
@@ -67,6 +68,7 @@ void sim_changes_apply(struct sim_disk *disk, uint64_t until)
         file->changes--;
         sim_name_unref(file->durable_name);
         file->durable_name = sim_name_ref(change->name);
+        disk->namings++;
         sim_change_free(disk, change);
         sim_file_settle(disk, file);
     }
@@ -523,6 +525,24 @@ uint64_t sim_file_page_fingerprint(const struct sim_file *file, enum sim_view vi
     return sim_digest(count, bytes, count);
 }
 
+uint64_t sim_file_written_bytes(const struct sim_file *file, enum sim_view view)
+{
+    static const uint8_t zeros[SIM_PAGE_BYTES];
+    const uint64_t size = sim_file_bytes(file, view);
+
+    for (uint64_t place = (size + SIM_PAGE_BYTES - 1) / SIM_PAGE_BYTES; place-- > 0;) {
+        const struct sim_page *page = sim_file_page(file, view, place);
+
+        if (page == NULL || (page->interned && page->hash == sim_empty_page_fingerprint()) ||
+            memcmp(page->bytes, zeros, page->count) == 0)
+            continue;
+        const uint64_t end = place * SIM_PAGE_BYTES + page->count;
+
+        return end < size ? end : size;
+    }
+    return 0;
+}
+
 uint64_t sim_file_fingerprint(const struct sim_file *file, enum sim_view view)
 {
     const uint64_t size = sim_file_bytes(file, view);
@@ -541,6 +561,11 @@ uint64_t sim_file_stamp(const struct sim_file *file, enum sim_view view)
 uint64_t sim_disk_stamp(const struct sim_disk *disk)
 {
     return sim_mix(sim_mix(disk->version_last, disk->change_number), sim_mix(disk->change_count, disk->unsynced_pages));
+}
+
+uint64_t sim_disk_names_stamp(const struct sim_disk *disk)
+{
+    return disk->namings;
 }
 
 struct sim_file *sim_excerpt_new(const struct sim_disk *disk, const struct sim_file *file, enum sim_view view,

@@ -147,6 +147,7 @@ struct sim_disk {
     struct sim_change *changes_last;
     uint64_t change_count;
     uint64_t change_number;
+    uint64_t namings; /* counts the changes of names in both views */
     struct dfs_list pending;
     uint64_t pending_count;
     struct sim_rules rules; /* of struct sim_disk_active */

@@ -141,6 +141,9 @@ const struct sim_file *sim_disk_find(const struct sim_disk *disk, enum sim_view 
 uint64_t sim_file_bytes(const struct sim_file *file, enum sim_view view);
 size_t sim_file_read(const struct sim_file *file, enum sim_view view, uint64_t offset, void *bytes, size_t count);
 
+/* The size without the pages of zeros at the end. */
+uint64_t sim_file_written_bytes(const struct sim_file *file, enum sim_view view);
+
 /* A hash of size and content. Equal copies have equal hashes, so a checker needs to verify only one of them. */
 uint64_t sim_file_fingerprint(const struct sim_file *file, enum sim_view view);
 
@@ -156,6 +159,9 @@ uint64_t sim_empty_page_fingerprint(void);
 /* These change whenever the content of the file in this view does, or any name or content of the disk in either. */
 uint64_t sim_file_stamp(const struct sim_file *file, enum sim_view view);
 uint64_t sim_disk_stamp(const struct sim_disk *disk);
+
+/* This changes whenever a name does in either view. Until then, each name leads to the same struct sim_file. */
+uint64_t sim_disk_names_stamp(const struct sim_disk *disk);
 
 /* A copy of a range of a file, which is on no disk but can be read like a file. Excerpts with equal content have the same
  * version, and share the time of sim_excerpt_note_rot. */

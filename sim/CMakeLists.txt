@@ -17,7 +17,7 @@ dfs_precompile(dfs_sim_cold sim/world/state.h)
 
 dfs_archive(dfs_sim_lib SOURCES ${sources} $<TARGET_OBJECTS:dfs_sim_cold> LINK ${libraries})
 dfs_precompile(dfs_sim_lib sim/world/state.h)
-foreach(function dfs_jws_verify dfs_jwt_key_is_public_p256 # see world/memo.c
+foreach(function dfs_jws_verify dfs_jwt_key_is_public_p256 dfs_key_derive # see world/memo.c
     dfs_alloc dfs_alloc_zero dfs_alloc_zero_array dfs_realloc_array dfs_free) # see job/heap.h
   target_link_options(dfs_sim_lib INTERFACE LINKER:--wrap=${function},--undefined=__wrap_${function})
 endforeach()

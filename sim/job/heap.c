@@ -2,8 +2,8 @@
 
 #include "core/base/assert.h"
 #include "core/base/list.h"
-#include "core/base/map.h"
 #include "core/base/mem.h"
+#include "net_sim/pool.h"
 #include "sim/job/symbols.h"
 
 #include <dlfcn.h>
@@ -22,17 +22,21 @@
 #define ALLOCATIONS_MAX 50000
 
 struct allocation {
-    uint8_t *key; /* equals `bytes` */
+    struct dfs_list link; /* unlinked: freed */
     size_t count;
     const void *caller;
-    struct dfs_list link;                 /* unlinked: freed */
+    uint8_t pool_class;
+    uintptr_t tag;                        /* the complement of the address of `bytes` */
     alignas(max_align_t) uint8_t bytes[]; /* followed by the guard */
 };
 
+static_assert(offsetof(struct allocation, bytes) == offsetof(struct allocation, tag) + sizeof(uintptr_t));
+
 static struct {
-    bool is_on; /* false also while the map allocates for itself */
+    bool is_on;
     uint8_t pattern[FILL_BYTES];
-    struct dfs_map by_address;
+    struct sim_pool pool; /* of small allocations, for which it is much faster than malloc */
+    size_t count;
     struct dfs_list live;
     struct allocation *quarantine[QUARANTINE_SLOTS];
     size_t frees;
@@ -61,29 +65,40 @@ static size_t filled_bytes(size_t count)
 /* Absurd sizes are left to the real functions, which reject them. */
 static bool is_checked(size_t count, size_t size)
 {
-    return heap.is_on && heap.by_address.count < ALLOCATIONS_MAX && count <= INT32_MAX && size <= INT32_MAX;
+    return heap.is_on && heap.count < ALLOCATIONS_MAX && count <= INT32_MAX && size <= INT32_MAX;
 }
 
+/* Unchecked memory comes from malloc, which keeps its size in the word before it. No size is as large as a tag. */
 static struct allocation *find(void *memory)
 {
-    return heap.is_on && memory != NULL ? dfs_map_find(&heap.by_address, &memory) : NULL;
+    uintptr_t tag;
+
+    if (!heap.is_on || memory == NULL)
+        return NULL;
+    memcpy(&tag, (uint8_t *)memory - sizeof tag, sizeof tag);
+    return tag == ~(uintptr_t)memory ? dfs_container_of(memory, struct allocation, bytes) : NULL;
 }
 
 static void *allocate(size_t count, bool is_zeroed, const void *caller)
 {
     const size_t total = sizeof(struct allocation) + count + GUARD_BYTES;
-    struct allocation *allocation = is_zeroed ? __real_dfs_alloc_zero(total) : __real_dfs_alloc(total);
+    uint8_t pool_class = SIM_POOL_BEYOND;
+    struct allocation *allocation;
 
-    allocation->key = allocation->bytes;
-    allocation->count = count;
-    allocation->caller = caller;
+    if (sim_pool_class(total) >= SIM_POOL_SMALL) {
+        allocation = is_zeroed ? __real_dfs_alloc_zero(total) : __real_dfs_alloc(total);
+    } else {
+        allocation = sim_pool_take(&heap.pool, total, &pool_class);
+        if (is_zeroed)
+            memset(allocation->bytes, 0, count);
+    }
+    *allocation = (struct allocation){
+        .count = count, .caller = caller, .pool_class = pool_class, .tag = ~(uintptr_t)allocation->bytes};
     if (!is_zeroed)
         memcpy(allocation->bytes, heap.pattern, filled_bytes(count));
     memcpy(allocation->bytes + count, heap.pattern, GUARD_BYTES);
     dfs_list_push(&heap.live, &allocation->link);
-    heap.is_on = false;
-    dfs_map_insert(&heap.by_address, allocation);
-    heap.is_on = true;
+    heap.count++;
     return allocation->bytes;
 }
 
@@ -94,10 +109,12 @@ static void release(struct allocation *allocation)
     if (allocation->count <= QUARANTINE_BYTES_MAX &&
         memcmp(allocation->bytes, heap.pattern, filled_bytes(allocation->count)) != 0)
         fail(allocation, "write after free");
-    heap.is_on = false;
-    (void)dfs_map_remove(&heap.by_address, &allocation->key);
-    heap.is_on = true;
-    __real_dfs_free(allocation);
+    allocation->tag = 0;
+    heap.count--;
+    if (allocation->pool_class == SIM_POOL_BEYOND)
+        __real_dfs_free(allocation);
+    else
+        sim_pool_give(&heap.pool, allocation, allocation->pool_class);
 }
 
 void __wrap_dfs_free(void *memory)
@@ -166,7 +183,9 @@ void sim_heap_begin(void)
         return;
     /* Determinism tests set this variable to vary the content of new memory. Neither pattern is a valid pointer. */
     memset(heap.pattern, getenv("MALLOC_PERTURB_") == NULL ? 0xA5 : 0x5A, sizeof heap.pattern);
-    dfs_map_init(&heap.by_address, offsetof(struct allocation, key), sizeof(void *), 0);
+    if (heap.pool.slab_bytes == 0) /* it is never closed, because a failed run may still use what it has leaked */
+        sim_pool_init(&heap.pool);
+    heap.count = 0;
     dfs_list_init(&heap.live);
     heap.is_on = true;
 }
@@ -182,5 +201,4 @@ void sim_heap_end(bool checks_leaks)
     if (checks_leaks && !dfs_list_empty(&heap.live))
         fail(dfs_container_of(heap.live.next, struct allocation, link), "memory leak");
     heap.is_on = false;
-    dfs_map_close(&heap.by_address);
 }

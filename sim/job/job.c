@@ -16,6 +16,7 @@
 #include "sim/swarm/swarm.h"
 #include "sim/report/trace_file.h"
 #include "sim/report/report.h"
+#include "sim/world/memo.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -353,6 +354,7 @@ bool sim_child_start(struct sim_child *child, const struct sim_job *job)
     child->crash = mmap(NULL, sizeof *child->crash, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (child->crash == MAP_FAILED)
         return false;
+    sim_memo_load_algorithms();
     child->pid = sim_process_start(child_main, child, &child->fd);
     if (child->pid < 0)
         (void)munmap(child->crash, sizeof *child->crash);

@@ -34,10 +34,10 @@ struct view {
     const struct sim_disk *disk;
     enum sim_view which;
     uint64_t stamp;
+    uint64_t names_stamp;
     struct container *containers;
-    struct container *previous; /* during a refresh: those not seen again yet */
-    bool has_new;
-    struct record **live; /* by block */
+    struct container *previous; /* during a listing: those not seen again yet */
+    struct record **live;       /* by block */
     size_t count;
     bool has_changed; /* since `reported` */
     struct dfs_block_id *reported;
@@ -102,7 +102,8 @@ static struct range changed_pages(const struct view *view, struct container *con
     struct range changed = {.from = size, .to = 0};
 
     container->size = size;
-    container->pages = dfs_realloc_array(container->pages, size / SIM_PAGE_BYTES + 1, sizeof *container->pages);
+    if (is_new)
+        container->pages = dfs_realloc_array(container->pages, size / SIM_PAGE_BYTES + 1, sizeof *container->pages);
     for (uint32_t offset = 0; offset < size; offset += SIM_PAGE_BYTES) {
         const uint64_t fingerprint = sim_file_page_fingerprint(container->file, view->which, offset);
         uint64_t *known = &container->pages[offset / SIM_PAGE_BYTES];
@@ -115,55 +116,67 @@ static struct range changed_pages(const struct view *view, struct container *con
 }
 
 /* A torn record of a log never was a replica, whereas one with bit rot is a damaged replica. */
+static bool is_torn(const struct view *view, struct record *record)
+{
+    if (!data_pack_is_log(record->container->id))
+        return false;
+    const uint32_t count = data_record_bytes(record->entry.length_bytes);
+    uint8_t *bytes = dfs_alloc(count);
+
+    (void)sim_file_read(record->container->file, view->which, record->entry.offset, bytes, count);
+    const bool verifies = data_record_verifies(&record->entry, bytes);
+
+    dfs_free(bytes);
+    return !verifies && sim_disk_rotted_at(view->disk, excerpt_of(view, record)) == DFS_NEVER;
+}
+
+/* Finds the first entry that begins between `at` and the end of its page. */
+static bool find_entry(const struct view *view, const struct container *container, uint32_t at,
+                       struct data_entry *ret_entry)
+{
+    uint8_t bytes[SIM_PAGE_BYTES + DATA_ENTRY_BYTES - 1];
+
+    /* Most pages of a log are empty. No entry begins in them, because no salt begins with a zero. */
+    if (container->pages[at / SIM_PAGE_BYTES] == sim_empty_page_fingerprint())
+        return false;
+    const size_t count = sim_file_read(container->file, view->which, at, bytes, sizeof bytes - at % SIM_PAGE_BYTES);
+
+    return data_entry_find(bytes, (uint32_t)count, at, container->header.salt, ret_entry);
+}
+
+/* Adds the records that begin in the range. */
 static void add_records(const struct view *view, struct container *container, struct range range)
 {
-    uint8_t *bytes = dfs_alloc(range.to - range.from + 1);
-    struct record record = {.container = container};
-    uint32_t at = range.from;
+    for (uint32_t at = range.from; at < range.to;) {
+        struct record record = {.container = container};
 
-    (void)sim_file_read(container->file, view->which, range.from, bytes, range.to - range.from);
-    while (data_entry_find(bytes + (at - range.from), range.to - at, at, container->header.salt, &record.entry)) {
+        if (!find_entry(view, container, at, &record.entry)) {
+            at += SIM_PAGE_BYTES - at % SIM_PAGE_BYTES;
+            continue;
+        }
         at = container->parsed_to = end_of(&record.entry);
-        record.excerpt = NULL;
-        if (at > range.to)
+        if (at > container->size)
             break;
-        if (data_pack_is_log(container->id) &&
-            !data_record_verifies(&record.entry, bytes + (record.entry.offset - range.from)) &&
-            sim_disk_rotted_at(view->disk, excerpt_of(view, &record)) == DFS_NEVER) {
+        if (is_torn(view, &record)) {
             sim_excerpt_free(view->disk, record.excerpt);
             continue;
         }
         container->records = dfs_grow_array(container->records, container->count, sizeof record);
         container->records[container->count++] = record;
     }
-    dfs_free(bytes);
 }
 
-/* Most pages of a log are empty. No entry begins in them, because no salt begins with a zero. */
-static void add_written_records(const struct view *view, struct container *container, struct range range)
-{
-    const uint32_t record_max = data_record_bytes(DFS_BLOCK_BYTES_MIN);
-    struct range part = {.from = range.from, .to = range.from + record_max};
-
-    for (uint32_t page = range.from - range.from % SIM_PAGE_BYTES; page < range.to; page += SIM_PAGE_BYTES) {
-        if (container->pages[page / SIM_PAGE_BYTES] == sim_empty_page_fingerprint())
-            continue;
-        if (page > part.to) {
-            add_records(view, container, part);
-            part.from = page;
-        }
-        part.to = page + SIM_PAGE_BYTES + record_max;
-    }
-    part.to = (uint32_t)dfs_min(part.to, range.to);
-    add_records(view, container, part);
-}
-
-static void parse(const struct view *view, struct container *container)
+/* Returns false if no byte has changed. */
+static bool parse(const struct view *view, struct container *container)
 {
     const uint32_t size = (uint32_t)sim_file_bytes(container->file, view->which);
+    const bool has_same_size = container->size == size;
+    struct range range = changed_pages(view, container, size);
+
+    if (has_same_size && range.from >= range.to)
+        return false;
     struct data_header header = {.number = 0};
     const bool is_valid = read_header(view, container, size, &header);
-    struct range range = changed_pages(view, container, size);
 
     if (!is_valid || header.salt != container->header.salt)
         range = (struct range){.from = 0, .to = size};
@@ -174,13 +187,14 @@ static void parse(const struct view *view, struct container *container)
     const uint32_t kept_to = container->count > 0 ? end_of(&container->records[container->count - 1].entry) : 0;
     const uint32_t record_max = data_record_bytes(DFS_BLOCK_BYTES_MIN);
 
-    /* A record that overlaps the changed pages may begin before them, and end after them. */
+    /* A record that overlaps the changed pages may begin before them. */
     range.from = (uint32_t)dfs_max(kept_to + record_max, range.from) - record_max;
-    range.to = (uint32_t)dfs_min(size, dfs_max(dfs_max(range.from, range.to), container->parsed_to) + record_max);
-    if (!is_valid)
-        return;
-    container->parsed_to = range.from;
-    add_written_records(view, container, range);
+    range.to = (uint32_t)dfs_min(size, dfs_max(range.to, container->parsed_to));
+    if (is_valid) {
+        container->parsed_to = range.from;
+        add_records(view, container, range);
+    }
+    return true;
 }
 
 static void free_containers(const struct view *view, struct container *container)
@@ -200,32 +214,38 @@ static void free_containers(const struct view *view, struct container *container
 static bool on_file(void *arg, const char *name, const struct sim_file *file)
 {
     struct view *view = arg;
-    const struct container wanted = {
-        .id = data_pack_id(name), .file = file, .stamp = sim_file_stamp(file, view->which)};
+    const uint32_t id = data_pack_id(name);
     struct container **at = &view->previous;
 
-    if (wanted.id == 0)
+    if (id == 0)
         return true;
-    while (*at != NULL && (*at)->id != wanted.id)
+    while (*at != NULL && (*at)->id != id)
         at = &(*at)->next;
     struct container *container = *at;
-    const bool is_unchanged = container != NULL && container->stamp == wanted.stamp;
 
     if (container != NULL) {
         *at = container->next;
     } else {
         container = dfs_alloc(sizeof *container);
-        *container = wanted;
+        *container = (struct container){.id = id};
     }
     container->file = file;
-    container->stamp = wanted.stamp;
-    if (!is_unchanged) {
-        parse(view, container);
-        view->has_new = true;
-    }
     container->next = view->containers;
     view->containers = container;
     return true;
+}
+
+/* Returns whether a container has gone. */
+static bool list_containers(struct view *view)
+{
+    view->names_stamp = sim_disk_names_stamp(view->disk);
+    view->previous = view->containers;
+    view->containers = NULL;
+    sim_disk_each_from(view->disk, view->which, 'l', on_file, view);
+    const bool has_lost_one = view->previous != NULL;
+
+    free_containers(view, view->previous);
+    return has_lost_one;
 }
 
 static uint64_t age_of(const struct record *record)
@@ -308,13 +328,17 @@ static struct view *view_of(const struct sim_disk *disk, enum sim_view which)
     if (view == NULL || view->stamp == sim_disk_stamp(disk))
         return view;
     view->stamp = sim_disk_stamp(disk);
-    view->previous = view->containers;
-    view->containers = NULL;
-    view->has_new = false;
-    sim_disk_each_from(disk, which, 'l', on_file, view);
-    if (view->has_new || view->previous != NULL)
+    bool has_changed = view->names_stamp != sim_disk_names_stamp(disk) && list_containers(view);
+
+    for (struct container *at = view->containers; at != NULL; at = at->next) {
+        const uint64_t stamp = sim_file_stamp(at->file, which);
+
+        if (at->pages == NULL || at->stamp != stamp)
+            has_changed |= parse(view, at);
+        at->stamp = stamp;
+    }
+    if (has_changed)
         resolve(view);
-    free_containers(view, view->previous);
     return view;
 }
 

@@ -29,7 +29,16 @@ struct teller {
     dfs_time_ns at;
 };
 
+/* A checkpoint file that has been read. */
+struct known_file {
+    uint64_t fingerprint;
+    uint64_t batch; /* 0: it is not good */
+};
+
+#define KNOWN_FILES 64
+
 struct journal {
+    struct known_file files[KNOWN_FILES];
     uint64_t *hashes; /* of batches, by number; 0: none was appended */
     uint64_t room;
     struct teller tellers[SIM_METADATA_MAX];
@@ -66,6 +75,7 @@ static void on_append(struct sim_run *run, struct journal *journal, const struct
 }
 
 struct search {
+    struct known_file *files;
     struct dfs_arena arena;
     uint64_t batch; /* the newest batch with which a good checkpoint says to go on; 0: there is no good one */
 };
@@ -107,20 +117,27 @@ static bool look_at_file(void *arg, const char *name, const struct sim_file *fil
 
     if (!meta_checkpoint_name_parse(name, &number))
         return true;
-    const size_t count = (size_t)sim_file_bytes(file, SIM_DURABLE);
-    uint8_t *bytes = dfs_alloc(count + 1);
+    const uint64_t fingerprint = sim_file_fingerprint(file, SIM_DURABLE);
+    struct known_file *known = &search->files[fingerprint % KNOWN_FILES];
 
-    if (sim_file_read(file, SIM_DURABLE, 0, bytes, count) == count && checkpoint_read(search, bytes, count, &head) &&
-        head.batch > search->batch)
-        search->batch = head.batch;
-    dfs_free(bytes);
+    if (known->fingerprint != fingerprint) {
+        const size_t count = (size_t)sim_file_bytes(file, SIM_DURABLE);
+        uint8_t *bytes = dfs_alloc(count + 1);
+
+        *known = (struct known_file){.fingerprint = fingerprint};
+        if (sim_file_read(file, SIM_DURABLE, 0, bytes, count) == count && checkpoint_read(search, bytes, count, &head))
+            known->batch = head.batch;
+        dfs_free(bytes);
+    }
+    if (known->batch > search->batch)
+        search->batch = known->batch;
     return true;
 }
 
 /* The newest batch with which a metadata server can go on from a checkpoint on its disk; 0: it has no good one. */
-static uint64_t checkpoint_of(struct sim_run *run, uint32_t server)
+static uint64_t checkpoint_of(struct sim_run *run, struct journal *journal, uint32_t server)
 {
-    struct search search = {.batch = 0};
+    struct search search = {.files = journal->files};
 
     dfs_arena_init(&search.arena, DFS_DECODE_BYTES_MAX);
     sim_disk_each(sim_cluster_meta_node(run->cluster, server)->disk, SIM_DURABLE, look_at_file, &search);
@@ -129,7 +146,7 @@ static uint64_t checkpoint_of(struct sim_run *run, uint32_t server)
 }
 
 /* How many metadata servers can go on from a checkpoint of their own with batch `first`, or a later one, as far as anybody can know. */
-static uint32_t checkpoints_behind(struct sim_run *run, const struct journal *journal, uint64_t first)
+static uint32_t checkpoints_behind(struct sim_run *run, struct journal *journal, uint64_t first)
 {
     const dfs_time_ns now = sim_world_now(run->world);
     uint32_t count = 0;
@@ -137,7 +154,7 @@ static uint32_t checkpoints_behind(struct sim_run *run, const struct journal *jo
     for (uint32_t i = 0; i < sim_cluster_metas(run->cluster); i++) {
         const struct teller *teller = &journal->tellers[i];
 
-        count += checkpoint_of(run, i) >= first ||
+        count += checkpoint_of(run, journal, i) >= first ||
                  SIM_EXEMPT(run, JOURNAL_LOSS_UNKNOWN,
                             teller->checkpoint >= first && now - teller->at < META_SERVER_SILENCE_NS + DFS_SECONDS);
     }
@@ -153,7 +170,7 @@ static uint32_t number_of(const struct sim_run *run, const struct sim_host *host
     return number;
 }
 
-static void on_trim(struct sim_run *run, const struct journal *journal, const struct sim_log_event *event)
+static void on_trim(struct sim_run *run, struct journal *journal, const struct sim_log_event *event)
 {
     const uint64_t wanted = sim_setting_range(run->cluster, DFS_SETTING_AT_checkpoint_copies,
                                               journal->tellers[number_of(run, event->host)].at)
@@ -189,9 +206,10 @@ static void on_tell(struct sim_run *run, struct journal *journal, const struct s
     const uint32_t server = number_of(run, event->host);
     const bool is_unaware = journal->rotted_life[server] == sim_host_lives(event->host);
 
-    journal->tellers[server] = (struct teller){.known = servers_known(run),
-                                               .checkpoint = is_unaware ? UINT64_MAX : checkpoint_of(run, server),
-                                               .at = sim_world_now(run->world)};
+    journal->tellers[server] =
+        (struct teller){.known = servers_known(run),
+                        .checkpoint = is_unaware ? UINT64_MAX : checkpoint_of(run, journal, server),
+                        .at = sim_world_now(run->world)};
 }
 
 /* The members of an in-sync set may confirm a leader until one of them takes over, and not only until it claims. */

@@ -303,7 +303,8 @@ static void on_disk_done(struct sim_run *run, void *arg, const struct sim_disk_e
         strncpy(searched->name, event->name, sizeof searched->name - 1);
         searched->bytes = 0;
     }
-    const uint64_t end = sim_file_bytes(file, SIM_DURABLE);
+    /* An id may end with zeros. */
+    const uint64_t end = sim_file_written_bytes(file, SIM_DURABLE) + DFS_ID_BYTES;
     /* An id may begin in the bytes that were searched last. */
     const uint64_t begin = searched->bytes < DFS_ID_BYTES ? 0 : searched->bytes - DFS_ID_BYTES;
 

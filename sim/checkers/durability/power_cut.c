@@ -2,8 +2,10 @@
  * power_cut: judges the disk of each metadata server as if the power failed now. No crash is needed to find a fault.
  *
  * - Each batch that the server counts as synced, and so may acknowledge, is on stable storage under a durable name.
- * - After a start and after each cleanup, a start from that disk would succeed, and have all those batches.
+ * - After a start and after a cleanup, a start from that disk would succeed, and have all those batches.
  * - After a cleanup, that also holds if the newest checkpoint is unreadable, and both starts give the same state.
+ *
+ * Cleanups resemble each other, so those of a process are judged at growing intervals: 1, 2, 3, 4, 8, 16, and so on.
  *
  * These promises are about intact files. A disk that has vanished, had vanished during a start, or has a file with a
  * flipped bit, makes none.
@@ -25,7 +27,8 @@ struct server {
     char file[DFS_FILE_NAME_BYTES_MAX];    /* was verified up to `offset` */
     uint64_t offset;
     bool has_served;
-    uint64_t cleaned;      /* the newest checkpoint whose cleanup has ended */
+    uint64_t cleaned; /* the newest checkpoint whose cleanup has ended */
+    uint64_t cleanups;
     uint64_t gapless_from; /* the local copy of a shared journal has had no gap since this batch; 0: it has one now */
 };
 
@@ -185,13 +188,17 @@ static void after_step(struct sim_run *run, void *arg, struct sim_host *host, co
         server->cleaned != meta->checkpoint->newest && meta->checkpoint->phase != CHECKPOINT_CLEANING;
     const bool is_first_look = !server->has_served && meta->phase != META_OPENING;
 
+    server->cleanups += has_cleaned && server->has_served;
+    const bool is_cleanup_judged =
+        has_cleaned && server->has_served && (server->cleanups < 4 || __builtin_popcountll(server->cleanups) == 1);
+
     if (is_shared)
         follow_mirror(server, meta->journal);
     if (has_synced && durable_batch(meta) > server->synced_before)
         check_synced(run, server, host, server->syncing, durable_batch(meta));
     if (is_first_look && !is_shared && meta->epoch > 1 && sim_disk_is_intact(sim_host_disk(host)))
         check_first_sync(run, host);
-    else if (has_cleaned && server->has_served && sim_disk_is_intact(sim_host_disk(host)))
+    else if (is_cleanup_judged && sim_disk_is_intact(sim_host_disk(host)))
         check_cleanup(run, server, host);
     server->has_served |= is_first_look;
     if (has_cleaned)
