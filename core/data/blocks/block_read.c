@@ -4,6 +4,7 @@
 #include "core/base/mem.h"
 #include "core/env/marks.h"
 #include "core/data/store/shard_index.h"
+#include "core/wire/shard.h"
 
 struct read {
     struct dfs_list at;
@@ -197,6 +198,10 @@ static void read_accept(struct data_reads *reads, struct data_peer *peer, uint32
     data_stream_init(&read->stream, &reads->peers->sending);
     read->stream.guard.is_sealed = dfs_grant_is_sealed(&message->grant) && message->in_tls == 0;
     read->stream.guard.is_checked = dfs_grant_is_checked(&message->grant);
+    if (block == NULL)
+        DFS_MARK(&reads->server->env, ERASURE_READ);
+    if (block == NULL && message->grant.replicas_count < DFS_SHARDS)
+        DFS_MARK(&reads->server->env, ERASURE_DEGRADED_READ);
     if (block != NULL)
         data_footer_begin(&read->footer, &reads->peers->sending, &peer->share, &block->id, length_bytes, true,
                           on_footer);

@@ -4,6 +4,7 @@
 #include "core/base/mem.h"
 #include "core/data/net/forward.h"
 #include "core/data/shards/encoder.h"
+#include "core/env/marks.h"
 #include "core/wire/shard.h"
 
 /* One order under way. */
@@ -63,6 +64,18 @@ static void send_header(struct data_forward *forward)
     dfs_link_send(&forward->request.peer->link, forward->request.number, DFS_MSG_BLOCK_COPY, &message);
 }
 
+static void mark_stored(const struct copy *copy)
+{
+    const struct dfs_env *env = &copy->copies->server->env;
+
+    if (copy->encodes && copy->decoder != NULL)
+        DFS_MARK(env, ERASURE_SHARD_REBUILT);
+    else if (copy->encodes)
+        DFS_MARK(env, ERASURE_SHARD_ENCODED);
+    else if (copy->decoder != NULL)
+        DFS_MARK(env, ERASURE_REPLICA_DECODED);
+}
+
 static void on_answered(struct data_forward *forward, const struct dfs_m_block_written *message)
 {
     struct copy *copy = dfs_container_of(forward, struct copy, forward);
@@ -76,6 +89,7 @@ static void on_answered(struct data_forward *forward, const struct dfs_m_block_w
         return;
     }
     receipt = message->receipts[0];
+    mark_stored(copy);
     copy_end(copy, DFS_OK, &receipt);
 }
 

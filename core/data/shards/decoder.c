@@ -5,6 +5,7 @@
 #include "core/data/shards/fetch.h"
 #include "core/data/store/block_file.h"
 #include "core/base/minmax.h"
+#include "core/env/marks.h"
 #include "core/env/trace.h"
 
 #include <string.h>
@@ -182,6 +183,7 @@ static void on_fetched(struct data_fetch *fetch, enum dfs_status status)
 
     wake(decoder, 0);
     if (status != DFS_OK) {
+        DFS_MARK(&server_of(decoder)->env, ERASURE_FETCH_FAILED);
         holder_reset(holder, HOLDER_FAILED);
         if (fetch->is_local)
             decoder->decoders->unreadable(decoder->decoders->owner, &shard, status);
@@ -272,6 +274,7 @@ static void accuse(struct holder *holder)
     const struct dfs_block_id shard = shard_of(holder);
     const struct dfs_m_shard_bad message = {.block = data_w_block(&shard), .node = *node_of(holder)};
 
+    DFS_MARK(&server_of(holder->decoder)->env, ERASURE_WRONG_SHARD_FOUND);
     server_of(holder->decoder)->counters.shards_wrong++;
     if (data_control_serves(control))
         dfs_link_send(&control->peer->link, dfs_link_request(&control->peer->link), DFS_MSG_SHARD_BAD, &message);
@@ -398,6 +401,10 @@ static void fail(struct data_decoder *decoder, enum dfs_status status)
 {
     const bool is_open = decoder->phase != PHASE_FOOTER;
 
+    if (status == DFS_BLOCK_CORRUPT)
+        DFS_MARK(&server_of(decoder)->env, ERASURE_PROOF_FAILED);
+    else
+        DFS_MARK(&server_of(decoder)->env, ERASURE_TOO_FEW_SHARDS);
     server_of(decoder)->counters.decodings_failed++;
     span_end(decoder, "error");
     if (is_open)

@@ -1,5 +1,6 @@
 #include "core/meta/content/publish.h"
 
+#include "core/env/marks.h"
 #include "core/meta/content/backup.h"
 #include "core/meta/content/dates.h"
 #include "core/meta/content/expiry.h"
@@ -360,6 +361,8 @@ uint64_t meta_publish(struct dfs_meta *meta, const struct meta_upload *upload, c
     struct meta_version *version = meta_namespace_file(meta->ns, &upload->file);
 
     outcome.version = file.version;
+    if (file.is_sliced != 0)
+        DFS_MARK(&meta->env, FILE_EXTENTS_COMMITTED);
     if (file.is_sliced != 0 && version != NULL)
         meta_trees_find(meta->trees, (compacts ? commit->previous : version)->number)->debt = commit->composition->debt;
     if (body->properties_count > 0)
@@ -367,6 +370,7 @@ uint64_t meta_publish(struct dfs_meta *meta, const struct meta_upload *upload, c
     if (body->exact_count > 0 && version != NULL)
         meta_note_origin(meta, version, &body->exact->origin);
     if (history != NULL && version != NULL) {
+        DFS_MARK(&meta->env, VERSION_ADDED);
         meta_history_name(meta, version, history->added.version.code);
         meta_retention_grant(meta, &history->key, version, true);
     }

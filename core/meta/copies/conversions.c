@@ -1,6 +1,7 @@
 #include "core/meta/copies/conversions.h"
 
 #include "core/base/mem.h"
+#include "core/env/marks.h"
 #include "core/meta/copies/compare.h"
 #include "core/meta/copies/conversion_plan.h"
 #include "core/meta/copies/copymap.h"
@@ -197,6 +198,10 @@ static void on_compared(struct dfs_meta *meta, const struct meta_comparison *com
             conversion->goal == META_GOAL_CODED ? comparison->shards : replicas_kept(meta, block);
 
         enter(meta, conversion, CONVERSION_DONE, "verify_done");
+        if (conversion->goal == META_GOAL_CODED)
+            DFS_MARK(&meta->env, ERASURE_CONVERTED);
+        else
+            DFS_MARK(&meta->env, ERASURE_REVERSED);
         if (kept.count > 0)
             delete_other_form(meta, block, &kept);
         meta->counters.converted_bytes += meta_blockmap_block(meta->map, block)->length_bytes;
@@ -286,6 +291,10 @@ static void conversion_begin(struct dfs_meta *meta, struct meta_stripe *stripe, 
     conversion->ends_at = meta->fair + CONVERSION_TIMEOUTS * meta->config.request_timeout_ns;
     dfs_list_push(&conversions->all, &conversion->link);
     enter(meta, conversion, CONVERSION_MAKING, "begin");
+    if (conversion->goal == META_GOAL_CODED)
+        DFS_MARK(&meta->env, ERASURE_CONVERSION_BEGUN);
+    else
+        DFS_MARK(&meta->env, ERASURE_REVERSAL_BEGUN);
     conversions->count++;
     conversions->has_begun = true;
     conversions->obstacle = NULL;

@@ -1,6 +1,7 @@
 #include "core/meta/copies/labels.h"
 
 #include "core/base/mem.h"
+#include "core/env/marks.h"
 #include "core/meta/copies/disputes.h"
 #include "core/meta/copies/stripe.h"
 #include "core/meta/nodes/table.h"
@@ -120,6 +121,7 @@ bool meta_label_set(struct dfs_meta *meta, uint64_t folder, enum dfs_label label
     }
     if (count > META_LABELS_MAX)
         return false;
+    DFS_MARK(&meta->env, STORAGE_LABEL_CHANGED);
     meta_append(meta, META_RECORD_LABELS, &(struct meta_r_labels){.labels = labels, .labels_count = count});
     survey_free(&meta->labels->done);
     survey_free(&meta->labels->next);

@@ -146,6 +146,9 @@ bool meta_stream_settle(struct dfs_meta *meta)
     if (!meta_streamed_land(meta->journal, reach.durable))
         return is_confirmed;
     assert_set_has_commits(meta);
+    DFS_MARK(&meta->env, STREAM_COMMITTED);
+    if (meta->servers->count == 2 && (meta->records->features & DFS_FEATURE_STREAM_PAIR) != 0)
+        DFS_MARK(&meta->env, STREAM_COMMITTED_BY_PAIR);
     return true;
 }
 

@@ -1,6 +1,7 @@
 /*
  * HOLD_SNAPSHOT: a reader keeps a snapshot from expiring. The holds are part of the snapshot's record.
  */
+#include "core/env/marks.h"
 #include "core/meta/admit/admit.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/apply.h"
@@ -37,9 +38,11 @@ static struct meta_result set_hold(struct dfs_meta *meta, const struct meta_snap
         return (struct meta_result){.version = record.tick};
     else if (limit_of(meta, snapshot, account) != NULL)
         return meta_status(DFS_QUOTA_EXCEEDED, limit_of(meta, snapshot, account));
-    if (body->keep_ms != 0)
+    if (body->keep_ms != 0) {
+        DFS_MARK(&meta->env, SNAPSHOT_HELD);
         holds[record.holds_count++] =
             (struct dfs_w_snapshot_hold){account, body->holder, meta_served_ms(meta) + body->keep_ms};
+    }
     meta_append_group(meta);
     meta_append(meta, META_RECORD_SNAPSHOT, &record);
     return (struct meta_result){.is_applied = true, .version = record.tick};

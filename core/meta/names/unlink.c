@@ -1,6 +1,7 @@
 /*
  * UNLINK and REMOVE: a file loses a name, or an empty directory is removed.
  */
+#include "core/env/marks.h"
 #include "core/meta/admit/admit.h"
 #include "core/meta/content/expiry.h"
 #include "core/meta/content/quota.h"
@@ -126,6 +127,8 @@ static struct meta_result unlink_version(struct dfs_meta *meta, struct meta_requ
         return meta_status(status, words);
     if (adds_marker && !meta_file_id_draw(meta, &file))
         return meta_status(DFS_INTERNAL, NULL);
+    if (body->is_expiry != 0)
+        DFS_MARK(&meta->env, VERSION_EXPIRED);
     meta_history_prepare(meta, plan);
     meta_append_group(meta);
     release_above(meta, body->path);

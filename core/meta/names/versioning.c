@@ -1,4 +1,5 @@
 /* VERSIONING: a bucket's versioning is enabled or suspended, or it gets an object lock. */
+#include "core/env/marks.h"
 #include "core/meta/admit/admit.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/apply.h"
@@ -54,6 +55,7 @@ struct meta_result meta_on_versioning(struct dfs_meta *meta, struct meta_request
         result.status = meta_retention_check_default(meta, &bucket.versioning, &result.words);
     if (result.status != DFS_OK)
         return result;
+    DFS_MARK(&meta->env, VERSION_BUCKET_CONFIGURED);
     meta_save_implied(meta, folder);
     meta_append_group(meta);
     meta_folder_keep(meta, folder);

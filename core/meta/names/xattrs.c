@@ -1,6 +1,7 @@
 /*
  * XATTRS and SET_XATTR. Like mode and owner, extended attributes carry over to the next version of a file.
  */
+#include "core/env/marks.h"
 #include "core/meta/admit/admit.h"
 #include "core/meta/content/exact.h"
 #include "core/meta/persist/append.h"
@@ -146,6 +147,8 @@ struct meta_result meta_on_set_xattr(struct dfs_meta *meta, struct meta_request 
     (void)request;
     if (status != DFS_OK)
         return meta_status(status, change.words);
+    if (dfs_xattr_class(change.xattr.name) == DFS_XATTRS_ACL && body->action != DFS_XATTR_REMOVE)
+        DFS_MARK(&meta->env, FILE_ACL_SET);
     change.attributes.xattrs = change.all.at;
     change.attributes.xattrs_bytes = change.all.count;
     meta_append_group(meta);

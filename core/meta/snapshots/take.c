@@ -3,6 +3,7 @@
 #include "core/base/mem.h"
 #include "core/base/minmax.h"
 #include "core/env/derived.h"
+#include "core/env/marks.h"
 #include "core/meta/failover/writable.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/persist/append.h"
@@ -174,6 +175,7 @@ uint64_t meta_snapshot_take(struct dfs_meta *meta, const struct meta_snapshot_or
     if (keeps_folder && !order->folder->made)
         meta_folder_keep_keyless(meta, order->folder);
     meta_append(meta, META_RECORD_SNAPSHOT, &record);
+    DFS_MARK(&meta->env, SNAPSHOT_TAKEN);
     if (order->operation != NULL ? wait_of(meta->taking, order->operation) != NULL : order->has_waited)
         trace(meta, WAITING, TAKEN, order->has_given_up ? "timeout" : "ready");
     else

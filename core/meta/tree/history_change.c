@@ -1,6 +1,7 @@
 #include "core/meta/tree/history_change.h"
 
 #include "core/base/minmax.h"
+#include "core/env/marks.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/tree/links.h"
 #include "core/meta/tree/note.h"
@@ -147,6 +148,7 @@ static void keep(struct dfs_meta *meta, const struct meta_history_plan *plan)
         meta_folder_keep_keyless(meta, parent);
     const struct meta_spot spot = history_spot(meta, &plan->key, plan->kept.path);
 
+    DFS_MARK(&meta->env, VERSION_KEPT);
     move(meta, plan->key.path, plan->kept.path, &spot);
 }
 
@@ -155,6 +157,7 @@ static void revive(struct dfs_meta *meta, const struct meta_history_plan *plan)
     const struct meta_spot spot = meta_spot_make_for_object(meta, plan->key.path);
     struct meta_version *obstacle = file_at(meta, plan->key.path); /* a symbolic link, FIFO or socket */
 
+    DFS_MARK(&meta->env, VERSION_REVIVED);
     if (obstacle != NULL)
         meta_name_remove(meta, obstacle, plan->key.path, META_ENDS_REPLACED);
     move(meta, plan->revived.path, plan->key.path, &spot);
@@ -164,6 +167,10 @@ static void revive(struct dfs_meta *meta, const struct meta_history_plan *plan)
 void meta_history_begin(struct dfs_meta *meta, const struct meta_history_plan *plan)
 {
     meta_journal_join_groups(meta->journal, true);
+    if (plan->named.version.code != 0 && plan->added.version.code != 0)
+        DFS_MARK(&meta->env, VERSION_NULL_REPLACED);
+    else if (plan->named.version.code != 0)
+        DFS_MARK(&meta->env, VERSION_DELETED);
     if (plan->named.version.code != 0)
         meta_name_finish_removal(meta, file_at(meta, plan->named.path), plan->named.path, META_ENDS_REMOVED,
                                  &plan->clone);
@@ -188,6 +195,7 @@ void meta_history_add_marker(struct dfs_meta *meta, const struct meta_request *r
     marker.version = marker.serial = meta->ns->sequence + 1;
     marker.stored_ms = meta->wall / DFS_MILLISECONDS;
     marker.entry = meta_entry_of(marker.serial);
+    DFS_MARK(&meta->env, VERSION_MARKER_ADDED);
     meta_append(meta, META_RECORD_FILE_2, &marker);
     meta_trace_committed(meta, file, plan->added.path, 0, marker.version);
 }

@@ -1,6 +1,7 @@
 #include "core/meta/tree/retention.h"
 
 #include "core/base/minmax.h"
+#include "core/env/marks.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/tree/note.h"
 #include "core/meta/tree/scope.h"
@@ -42,6 +43,8 @@ static struct dfs_retention retention_in_force(const struct dfs_meta *meta, cons
     const uint64_t at_s = claim->now_s != 0 ? dfs_min(claim->now_s, now_s(meta)) : now_s(meta);
     struct dfs_retention retention = enforced(key, retention_of(meta, version));
 
+    if (retention.mode != DFS_RETENTION_NONE && retention.until_s <= at_s)
+        DFS_MARK(&meta->env, VERSION_RETENTION_ENDED);
     if (retention.until_s <= at_s)
         retention.mode = DFS_RETENTION_NONE;
     return retention;
@@ -59,11 +62,16 @@ static bool may_bypass(const struct meta_lock_claim *claim)
             (bytes > mark_bytes && strcmp(scope + bytes - mark_bytes, " " DFS_SCOPE_GOVERNANCE) == 0));
 }
 
-static enum dfs_status check_release(struct dfs_retention retention, const struct meta_lock_claim *claim,
-                                     const char **ret_words)
+static enum dfs_status check_release(const struct dfs_meta *meta, struct dfs_retention retention,
+                                     const struct meta_lock_claim *claim, const char **ret_words)
 {
-    if (retention.mode == DFS_RETENTION_NONE || (retention.mode == DFS_RETENTION_GOVERNANCE && may_bypass(claim)))
+    if (retention.mode == DFS_RETENTION_NONE)
         return DFS_OK;
+    if (retention.mode == DFS_RETENTION_GOVERNANCE && may_bypass(claim)) {
+        DFS_MARK(&meta->env, VERSION_GOVERNANCE_BYPASSED);
+        return DFS_OK;
+    }
+    DFS_MARK(&meta->env, VERSION_RETENTION_ENFORCED);
     *ret_words = retention.mode == DFS_RETENTION_COMPLIANCE
                      ? "the version is under compliance retention, which nobody can end before its date"
                      : "the version is under governance retention, which only an administrator can bypass";
@@ -76,10 +84,11 @@ enum dfs_status meta_retention_check_removal(const struct dfs_meta *meta, const 
 {
     if (key->bucket.versioning.has_lock != 0 &&
         meta_property_value(meta, version, dfs_text_of(DFS_PROPERTY_HOLD)).count > 0) {
+        DFS_MARK(&meta->env, VERSION_HOLD_ENFORCED);
         *ret_words = "the version is under a legal hold; remove that first";
         return DFS_READ_ONLY;
     }
-    return check_release(retention_in_force(meta, key, version, claim), claim, ret_words);
+    return check_release(meta, retention_in_force(meta, key, version, claim), claim, ret_words);
 }
 
 static enum dfs_status check_length(const struct dfs_meta *meta, struct dfs_retention wanted, const char **ret_words)
@@ -135,7 +144,7 @@ static enum dfs_status check_replacement(const struct dfs_meta *meta, struct dfs
                                          const char **ret_words)
 {
     const bool extends = wanted.mode == present.mode && wanted.until_s >= present.until_s;
-    const enum dfs_status status = extends ? DFS_OK : check_release(present, claim, ret_words);
+    const enum dfs_status status = extends ? DFS_OK : check_release(meta, present, claim, ret_words);
 
     return status != DFS_OK || (extends && wanted.until_s == present.until_s) ? status
                                                                               : check_length(meta, wanted, ret_words);
@@ -158,6 +167,8 @@ enum dfs_status meta_retention_check_change(const struct dfs_meta *meta, const s
         if (is_named(at, DFS_PROPERTY_RETENTION))
             status = check_replacement(meta, retention_in_force(meta, key, version, claim),
                                        dfs_retention_parse(at->value), claim, ret_words);
+        if (status == DFS_OK)
+            DFS_MARK(&meta->env, VERSION_LOCK_CHANGED);
     }
     return status;
 }
@@ -211,6 +222,7 @@ void meta_retention_grant(struct dfs_meta *meta, const struct meta_key *key, con
         const struct dfs_w_property property = {dfs_text_of(DFS_PROPERTY_RETENTION),
                                                 dfs_text_of(dfs_retention_print(retention, text))};
 
+        DFS_MARK(&meta->env, VERSION_DEFAULT_RETENTION);
         (void)meta_note(meta, version, &property, 1);
     }
     const char *words;

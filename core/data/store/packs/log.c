@@ -61,7 +61,9 @@ static void on_group_done(const struct data_io *io, const struct dfs_disk_done *
     log->target = NULL;
     log->packs->pass = pack->header.number;
     pack->is_reusable = done->status == DFS_OK;
-    if (!pack->is_reusable)
+    if (pack->is_reusable)
+        DFS_MARK(&log->packs->server->env, PACK_LOG_SYNCED);
+    else
         DFS_MARK(&log->packs->server->env, PACK_LOG_WRITE_FAILED);
     if (!pack->is_reusable || pack->erase_at <= log->packs->server->now)
         data_log_close(log, pack);
