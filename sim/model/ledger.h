@@ -71,10 +71,11 @@ struct sim_operation {
     bool has_wrong_bytes; /* a GET has succeeded with data that was not written */
     bool aborting;
     bool if_absent;
-    bool maybe;   /* a change that failed but may have happened nevertheless */
-    bool got_all; /* the sink was finished with commit */
-    bool lost;    /* its client went down, so it will never be answered */
-    bool audit;   /* requested by the simulator at the end, not by the scenario */
+    bool maybe;       /* a change that failed but may have happened nevertheless */
+    bool got_all;     /* the sink was finished with commit */
+    bool lost;        /* its client went down, so it will never be answered */
+    bool audit;       /* requested by the simulator at the end, not by the scenario */
+    bool is_expected; /* an S3 step has named the status that it got */
     bool floor_present;
     struct sim_appending *appending; /* APPEND: while it runs (run/append.h); owned */
     struct dfs_w_patch *patches;     /* of a sparse PUT, while it runs; owned */

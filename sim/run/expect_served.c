@@ -35,7 +35,7 @@ void sim_served_on_answered(struct sim_expects *expects, const struct sim_operat
     const struct sim_run *run = expects->run;
     const enum sim_outcome outcome = sim_operation_outcome(operation);
     const bool is_hand_written = run->scenario->works_count > 0 && run->scenario->works[0].line > 0;
-    bool is_covered = false;
+    bool is_covered = operation->is_expected;
 
     for (size_t i = 0; i < expects->count; i++) {
         struct expect_state *state = &expects->states[i];

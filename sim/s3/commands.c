@@ -82,6 +82,7 @@ static void keep_response(struct sim_exchange *exchange)
     struct sim_s3_request *sent = dfs_container_of(exchange, struct sim_s3_request, exchange);
     struct sim_exchange *kept = &sent[1].exchange;
 
+    sim_s3_visit_end(sent->s3, &sent->operation, exchange);
     *kept = *exchange;
     kept->fields.bytes = dfs_arena_take(&sent->s3->arena, exchange->fields.count + 1, 1);
     kept->bytes = dfs_arena_take(&sent->s3->arena, exchange->count + 1, 1);
@@ -97,7 +98,8 @@ static void send_draft(struct model *self, struct sim_node *gateway, struct sim_
     struct sim_s3_request *pair = dfs_arena_take(&self->s3->arena, 2, sizeof *pair);
 
     draft.now = sim_host_wall(gateway->host);
-    pair[0] = (struct sim_s3_request){.s3 = self->s3, .exchange.ended = keep_response};
+    pair[0] = (struct sim_s3_request){.s3 = self->s3, .exchange.ended = keep_response, .operation.audit = true};
+    sim_s3_visit_begin(self->s3, &pair[0].operation, SIM_OP_S3_OTHER, gateway, draft.path);
     sim_s3_sign(&draft, &pair[0].exchange);
     pair[1] = pair[0];
     self->last = &pair[1];

@@ -178,12 +178,15 @@ struct sim_s3 {
     struct sim_s3_history history;
     struct sim_site *site;            /* NULL: none */
     struct sim_vault *vault;          /* the same */
+    struct sim_s3_steps *steps;       /* the same */
     struct sim_s3_request **requests; /* those that were sent, by number - 1 */
     size_t requests_count;
     struct sim_s3_effect *effects;
     size_t effects_count;
     struct sim_s3_removal *removals;
     size_t removals_count;
+    uint64_t begun;                    /* requests of all kinds */
+    struct sim_s3_counts visits;       /* the ended requests that are not in `requests` */
     uint64_t operations;               /* that have begun */
     uint64_t programs;                 /* the same */
     struct sim_s3_writer *writers;     /* the newest first */
@@ -219,6 +222,8 @@ void sim_s3_request_fill(struct sim_s3_request *request, uint64_t size);
 /* Chooses the gateway, the encoding and any flaw. Without a running gateway the request ends as uncertain. */
 void sim_s3_send(struct sim_s3_request *request);
 void sim_s3_send_later(struct sim_s3_request *request, dfs_duration_ns longest);
+/* The first gateway from this number on that is up, or else the one before that number. */
+struct sim_node *sim_s3_gateway_from(const struct sim_s3 *s3, uint64_t first);
 const char *sim_s3_path(struct sim_s3 *s3, const char *bucket, const char *key);
 const char *sim_s3_operation(const struct sim_s3_request *request);
 
@@ -241,13 +246,25 @@ void sim_s3_commands(struct sim_s3 *s3, uint32_t count);
 /* operations.c */
 void sim_s3_operation_begin(struct sim_s3_request *request);
 void sim_s3_operation_end(struct sim_s3_request *request);
+/* The same for any other request. `kind` is SIM_OP_S3_GET or the like, and `target` begins with "/BUCKET". If the
+ * caller has set `audit` in the operation, it counts in the result, but not for expectations. */
+void sim_s3_visit_begin(struct sim_s3 *s3, struct sim_operation *operation, unsigned kind,
+                        const struct sim_node *gateway, const char *target);
+void sim_s3_visit_end(struct sim_s3 *s3, struct sim_operation *operation, const struct sim_exchange *exchange);
+void sim_s3_count(struct sim_s3_counts *counts, enum sim_s3_outcome outcome, const struct sim_operation *operation);
 
 /* response.c: these work only while the request is judged, and return NULL for what is missing. */
 const char *sim_s3_field(const struct sim_s3_request *request, const char *name);
 /* The text of the next such element, without escapes and quotes. *at moves behind it. */
 const char *sim_s3_element_next(const struct sim_s3_request *request, const char **at, const char *name);
+const char *sim_s3_body_element(struct sim_s3 *s3, const struct sim_exchange *exchange, const char *name);
 const char *sim_s3_element(const struct sim_s3_request *request, const char *name);
 const char *sim_s3_etag(const struct sim_s3_request *request);
+const char *sim_s3_response_field(struct sim_s3 *s3, const struct sim_exchange *exchange, const char *name);
+/* The "Code" or "Message" of a response with an error status; "": it has none. */
+const char *sim_s3_error_part(struct sim_s3 *s3, const struct sim_exchange *exchange, const char *name);
+/* The status of an error with this code; `otherwise` if the code is unknown. */
+uint16_t sim_s3_status_of_code(const char *code, uint16_t otherwise);
 void sim_s3_on_response(struct sim_exchange *exchange);
 
 /* workload.c, multipart.c and programs.c */

@@ -3,6 +3,7 @@
 
 #include "sim/nemesis/nemesis.h"
 #include "sim/s3/site.h"
+#include "sim/s3/steps.h"
 #include "sim/s3/vault.h"
 
 #include <inttypes.h>
@@ -325,7 +326,8 @@ static void judge_memory(const struct sim_s3_request *request)
     struct dfs_s3_usage usage;
 
     if (s3->is_finished || !request->exchange.is_complete || sim_s3_has_fault(s3, SIM_FAULT_COUNT) ||
-        (s3->site != NULL && s3->site->pending > 0) || (s3->vault != NULL && s3->vault->pending > 0))
+        (s3->site != NULL && s3->site->pending > 0) || (s3->vault != NULL && s3->vault->pending > 0) ||
+        sim_s3_steps_are_pending(s3->steps))
         return;
     for (size_t i = 0; i < s3->requests_count; i++) {
         const struct sim_s3_request *other = s3->requests[i];

@@ -6,6 +6,7 @@
 #include "core/meta/state/namespace.h"
 #include "sim/replicas/copies.h"
 #include "sim/s3/site.h"
+#include "sim/s3/steps.h"
 #include "sim/s3/vault.h"
 
 #include <inttypes.h>
@@ -19,6 +20,12 @@ static bool is_below(const char *path, const char *directory)
 static bool is_shared(const char *path)
 {
     return is_below(path, SIM_GATEWAY_ROOT "/" SIM_S3_SHARED "/");
+}
+
+/* judge_vault.c and the model of the tree judge these. */
+static bool is_versioned(const char *path)
+{
+    return is_below(path, VAULT_PATH) || is_below(path, SIM_GATEWAY_ROOT "/" STEPS_BUCKET "/");
 }
 
 static struct sim_s3_request *request_of(const struct sim_s3 *s3, uint64_t number)
@@ -102,7 +109,7 @@ static void on_created(void *arg, const struct sim_s3_name *name)
     struct sim_s3 *s3 = arg;
     struct sim_s3_request *request = request_of(s3, name->tag);
 
-    if (is_below(name->path, VAULT_PATH) || sim_site_judge_creation(s3->site, name))
+    if (is_versioned(name->path) || sim_site_judge_creation(s3->site, name))
         return;
     if (is_below(name->path, SIM_GATEWAY_UPLOADS)) {
         sim_s3_judge_new_part(s3, name);
@@ -141,7 +148,7 @@ static void on_removed(void *arg, const struct sim_s3_name *name)
 {
     struct sim_s3 *s3 = arg;
 
-    if (is_below(name->path, VAULT_PATH) || sim_site_judge_removal(s3->site, name))
+    if (is_versioned(name->path) || sim_site_judge_removal(s3->site, name))
         return;
     if (is_below(name->path, SIM_GATEWAY_UPLOADS)) {
         sim_s3_judge_upload_end(s3, name);

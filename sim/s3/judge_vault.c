@@ -57,7 +57,7 @@ static bool has_expired(const struct sim_vault *vault, const char *id)
     return false;
 }
 
-static void note_version(const struct vault_visit *visit)
+static void note_version(struct vault_visit *visit)
 {
     struct sim_vault *vault = visit->vault;
     const char *fields = visit->exchange.fields.count > 0 ? visit->exchange.fields.bytes : "";
@@ -73,7 +73,7 @@ static void note_version(const struct vault_visit *visit)
 
     *version = (struct vault_version){visit->key, id, visit->content, has_expired(vault, id)};
     vault->versions = dfs_grow_array(vault->versions, vault->versions_count, sizeof(struct vault_version *));
-    vault->versions[vault->versions_count++] = version;
+    vault->versions[vault->versions_count++] = visit->created = version;
 }
 
 static void judge_read(const struct vault_visit *visit)
@@ -83,7 +83,10 @@ static void judge_read(const struct vault_visit *visit)
 
     if (version == NULL || visit->vault->was_rolled_back)
         return;
-    if (status == 200 && (version->content == NULL || strcmp(body_of(visit), version->content) != 0))
+    const bool is_other =
+        version->content == NULL || (visit->verb == VAULT_GET && strcmp(body_of(visit), version->content) != 0);
+
+    if (status == 200 && is_other)
         violation(visit, "but not with the bytes of that version");
     if ((status == 404 && must_exist(visit, version)) || (status == 405 && version->content != NULL))
         violation(visit, "although that version was acknowledged, and nothing has deleted it");
@@ -139,7 +142,7 @@ void sim_vault_judge(struct vault_visit *visit)
         violation(visit, body_of(visit));
     if (has_succeeded && (visit->verb == VAULT_PUT || visit->verb == VAULT_COPY || adds_marker))
         note_version(visit);
-    if (visit->verb == VAULT_GET)
+    if (visit->verb == VAULT_GET || visit->verb == VAULT_HEAD)
         judge_read(visit);
     if (has_succeeded && visit->verb == VAULT_LIST)
         judge_page(visit);

@@ -240,17 +240,15 @@ static void set_paces(struct sim_s3_request *request)
 
 /* Sending ---------------------------------------------------------------------------------------------------------- */
 
-static struct sim_node *draw_gateway(struct sim_s3_request *request)
+struct sim_node *sim_s3_gateway_from(const struct sim_s3 *s3, uint64_t first)
 {
-    const struct sim_cluster *cluster = request->s3->run->cluster;
+    const struct sim_cluster *cluster = s3->run->cluster;
     const uint32_t count = cluster->options.gateways;
-    const uint64_t first = sim_s3_roll(&request->dice, count);
+    uint64_t at = first;
 
-    for (uint32_t i = 1; i < count; i++) {
-        if (sim_host_is_up(cluster->gateways[(first + i) % count].host))
-            return &cluster->gateways[(first + i) % count];
-    }
-    return &cluster->gateways[first];
+    while (at < first + count - 1 && !sim_host_is_up(cluster->gateways[at % count].host))
+        at++;
+    return &cluster->gateways[at % count];
 }
 
 static void build(struct sim_s3_request *request)
@@ -290,7 +288,7 @@ void sim_s3_send(struct sim_s3_request *request)
     s3->requests = dfs_grow_array(s3->requests, s3->requests_count, sizeof(struct sim_s3_request *));
     s3->requests[s3->requests_count++] = request;
     request->number = s3->requests_count;
-    request->gateway = draw_gateway(request);
+    request->gateway = sim_s3_gateway_from(s3, 1 + sim_s3_roll(&request->dice, (uint64_t)s3->words->gateways));
     request->path = sim_s3_path(s3, request->bucket, request->key);
     request->bucket_path = sim_s3_path(s3, request->bucket, "");
     request->is_forbidden = is_forbidden(request);

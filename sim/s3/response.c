@@ -22,17 +22,22 @@ static const char *unescape(struct dfs_arena *arena, const char *from, const cha
     return text;
 }
 
-const char *sim_s3_field(const struct sim_s3_request *request, const char *name)
+const char *sim_s3_response_field(struct sim_s3 *s3, const struct sim_exchange *exchange, const char *name)
 {
-    const char *fields = request->exchange.fields.count > 0 ? request->exchange.fields.bytes : "";
+    const char *fields = exchange->fields.count > 0 ? exchange->fields.bytes : "";
     char label[64];
     const int bytes = snprintf(label, sizeof label, "\n%s:", name);
     const char *at = strstr(fields, label);
 
-    return at == NULL ? NULL : unescape(&request->s3->arena, at + bytes, strchrnul(at + bytes, '\n'));
+    return at == NULL ? NULL : unescape(&s3->arena, at + bytes, strchrnul(at + bytes, '\n'));
 }
 
-const char *sim_s3_element_next(const struct sim_s3_request *request, const char **at, const char *name)
+const char *sim_s3_field(const struct sim_s3_request *request, const char *name)
+{
+    return sim_s3_response_field(request->s3, &request->exchange, name);
+}
+
+static const char *element_next(struct sim_s3 *s3, const char **at, const char *name)
 {
     char tag[64];
     const int bytes = snprintf(tag, sizeof tag, "<%s>", name);
@@ -44,14 +49,40 @@ const char *sim_s3_element_next(const struct sim_s3_request *request, const char
     if (to == NULL)
         return NULL;
     *at = to;
-    return unescape(&request->s3->arena, from + bytes, to);
+    return unescape(&s3->arena, from + bytes, to);
+}
+
+const char *sim_s3_element_next(const struct sim_s3_request *request, const char **at, const char *name)
+{
+    return element_next(request->s3, at, name);
+}
+
+const char *sim_s3_body_element(struct sim_s3 *s3, const struct sim_exchange *exchange, const char *name)
+{
+    const char *at = (const char *)exchange->bytes;
+
+    return element_next(s3, &at, name);
 }
 
 const char *sim_s3_element(const struct sim_s3_request *request, const char *name)
 {
-    const char *at = (const char *)request->exchange.bytes;
+    return sim_s3_body_element(request->s3, &request->exchange, name);
+}
 
-    return sim_s3_element_next(request, &at, name);
+const char *sim_s3_error_part(struct sim_s3 *s3, const struct sim_exchange *exchange, const char *name)
+{
+    const char *text = exchange->status >= 300 ? sim_s3_body_element(s3, exchange, name) : NULL;
+
+    return text != NULL ? text : "";
+}
+
+uint16_t sim_s3_status_of_code(const char *code, uint16_t otherwise)
+{
+    for (unsigned i = 0; i < S3_CODE_COUNT; i++) {
+        if (strcmp(s3_code_name((enum s3_code)i), code) == 0)
+            return s3_code_status((enum s3_code)i);
+    }
+    return otherwise;
 }
 
 /* These may report an error after the status 200. */
@@ -75,10 +106,8 @@ static void read_error(struct sim_s3_request *request)
     if (code == NULL)
         return;
     request->code = code;
-    for (unsigned i = 0; i < S3_CODE_COUNT && request->status == 200; i++) {
-        if (strcmp(s3_code_name((enum s3_code)i), code) == 0)
-            request->status = s3_code_status((enum s3_code)i);
-    }
+    if (request->status == 200)
+        request->status = sim_s3_status_of_code(code, 200);
 }
 
 static enum sim_s3_outcome outcome_of(const struct sim_s3_request *request)

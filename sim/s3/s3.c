@@ -6,6 +6,7 @@
 #include "sim/model/service.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/s3/site.h"
+#include "sim/s3/steps.h"
 #include "sim/world/exemptions.h"
 #include "sim/s3/vault.h"
 
@@ -141,24 +142,66 @@ static bool at_rest(struct sim_run *run, void *arg, char *why, size_t room)
            (find_unfinished(arg, why, room) == NULL || sim_run_time(run) + DFS_SECONDS >= end);
 }
 
-struct sim_s3_counts sim_s3_counts(const struct sim_s3 *s3)
+/* Adds the requests of the keys "requests" and "programs". */
+static struct sim_s3_counts with_requests(const struct sim_s3 *s3, struct sim_s3_counts counts)
 {
-    struct sim_s3_counts counts = {.accepted = 0};
-
     for (size_t i = 0; i < s3->requests_count; i++) {
         const struct sim_s3_request *request = s3->requests[i];
-        const bool is_accepted = request->outcome == SIM_S3_ACCEPTED;
+        const bool stores = request->verb == SIM_S3_COMPLETE || (request->verb == SIM_S3_PUT && request->size > 0);
 
-        counts.accepted += is_accepted;
-        if (request->outcome == SIM_S3_REFUSED && sim_operation_outcome(&request->operation) == SIM_OUTCOME_REFUSED)
-            counts.refused++;
-        else if (request->outcome == SIM_S3_REFUSED)
-            counts.failed++;
-        counts.objects +=
-            is_accepted && (request->verb == SIM_S3_COMPLETE || (request->verb == SIM_S3_PUT && request->size > 0));
+        sim_s3_count(&counts, request->outcome, &request->operation);
+        counts.objects += stores && request->outcome == SIM_S3_ACCEPTED;
     }
-    counts.uncertain = s3->requests_count - counts.accepted - counts.refused - counts.failed;
     return counts;
+}
+
+struct sim_s3_counts sim_s3_counts(const struct sim_s3 *s3)
+{
+    struct sim_s3_counts counts = with_requests(s3, s3->visits);
+
+    counts.uncertain = s3->begun - counts.accepted - counts.refused - counts.failed;
+    return counts;
+}
+
+/* A key that has had no effect makes a written scenario vacuous. The swarm draws keys without knowing the faults. */
+static void report_idle(const struct sim_s3 *s3, const char *text)
+{
+    const uint32_t line = s3->words->line;
+
+    if (line == 0)
+        SIM_UNCHECKED(s3->run, "s3", "%s", text);
+    else
+        sim_evidence_add(s3->run,
+                         (struct sim_evidence){.subject = SIM_OF_WORKLOAD, .name = "s3", .line = line, .asked = 1},
+                         "\"s3\" on line %u: %s", line, text);
+}
+
+static void add_evidence_of_requests(const struct sim_s3 *s3)
+{
+    const struct sim_s3_counts counts = with_requests(s3, (struct sim_s3_counts){});
+
+    if (counts.accepted == 0)
+        SIM_NOTHING(s3->run, SIM_OF_WORKLOAD, "s3", "no S3 request succeeded");
+    else if (counts.objects == 0 && s3->run->ledger.put_acknowledged == 0)
+        SIM_NOTHING(s3->run, SIM_OF_WORKLOAD, "s3", "no S3 request stored an object with content");
+    else if (counts.objects == 0) /* the cluster has stopped storing after a few other files */
+        report_idle(s3, "no S3 request stored an object with content");
+}
+
+static void add_evidence(const struct sim_s3 *s3)
+{
+    const struct sim_s3_words *words = s3->words;
+
+    if (words->requests > 0)
+        add_evidence_of_requests(s3);
+    if (words->remove_key_ns > 0 && s3->run->cluster->key_removed_at == 0)
+        report_idle(s3, "no access key was removed before the end of the workload; see \"remove_key\"");
+    if (s3->site != NULL && !s3->site->has_succeeded)
+        report_idle(s3, "no request for the bucket site succeeded; see \"site_requests\"");
+    if (s3->vault != NULL && s3->vault->versions_count == 0)
+        report_idle(s3, "no version was stored in the bucket vault; raise \"vault_requests\"");
+    if (words->within_ns > 0 && !s3->has_timed)
+        report_idle(s3, "no request was held to \"within\", because of faults, packet loss or lowered limits");
 }
 
 void sim_s3_finish(struct sim_s3 *s3)
@@ -172,6 +215,7 @@ void sim_s3_finish(struct sim_s3 *s3)
 
     if (checker != NULL)
         sim_run_violation(run, checker, NULL, "at the end of the run, %s", why);
+    sim_s3_steps_finish(s3->steps);
     s3->is_finished = true;
     if (run->settled && run->scenario->admin.commands > 0 && run->scenario->faults_count == 0 && !s3->is_overloaded)
         sim_s3_commands(s3, (uint32_t)run->scenario->admin.commands);
@@ -180,21 +224,7 @@ void sim_s3_finish(struct sim_s3 *s3)
             sim_host_stop(run->cluster->gateways[i].host);
     }
     sim_s3_judge_all_changes(s3);
-    const struct sim_s3_counts counts = sim_s3_counts(s3);
-
-    /* A cluster may stop storing after a few other files, and then the run tests the gateways' refusals. */
-    if (counts.accepted == 0)
-        SIM_NOTHING(run, SIM_OF_WORKLOAD, "s3", "no S3 request succeeded");
-    else if (counts.objects == 0 && run->ledger.put_acknowledged == 0)
-        SIM_NOTHING(run, SIM_OF_WORKLOAD, "s3", "no S3 request stored an object with content");
-    else if (counts.objects == 0)
-        SIM_UNCHECKED(run, "s3", "no S3 request stored an object with content");
-    if (s3->words->remove_key_ns > 0 && run->cluster->key_removed_at == 0)
-        SIM_UNCHECKED(run, "s3", "no access key was removed before the end of the workload; see \"remove_key\"");
-    if (s3->vault != NULL && s3->vault->versions_count == 0)
-        SIM_UNCHECKED(run, "s3", "no version was stored in the bucket vault, which needs journal format 8");
-    if (s3->words->within_ns > 0 && !s3->has_timed)
-        SIM_UNCHECKED(run, "s3", "no request was held to \"within\", because of faults, packet loss or lowered limits");
+    add_evidence(s3);
 }
 
 /* Hooks ------------------------------------------------------------------------------------------------------------ */
@@ -256,6 +286,7 @@ struct sim_s3 *sim_s3_new(struct sim_run *run)
     sim_run_listen(run, "s3", &hooks, s3);
     s3->site = sim_site_new(s3);
     s3->vault = sim_vault_new(s3);
+    s3->steps = sim_s3_steps_new(s3);
     return s3;
 }
 
@@ -269,6 +300,7 @@ void sim_s3_free(struct sim_s3 *s3)
     }
     sim_site_free(s3->site);
     sim_vault_free(s3->vault);
+    sim_s3_steps_free(s3->steps);
     sim_s3_history_close(&s3->history);
     for (size_t i = 0; i < SIM_OP_S3_END - SIM_OP_S3; i++)
         sim_answers_close(&s3->answers[i]);

@@ -1,5 +1,5 @@
 /*
- * s3.h - random S3 requests to the gateways of a scenario, and the checks of their responses.
+ * s3.h - the S3 requests of a scenario, and the checks of their responses.
  *
  * Each write carries its number as a tag. The leader's namespace is recorded after every change (history.h), and the
  * checker `tree` judges that it is right. A new file there must be what its write has sent, and a response must fit
@@ -16,6 +16,7 @@ struct dfs_s3_limits sim_s3_limits(const struct sim_scenario *scenario, const st
 struct sim_s3 *sim_s3_new(struct sim_run *run);
 void sim_s3_free(struct sim_s3 *s3); /* after the world */
 
+/* Of all requests: random ones, steps, and those of the operator. */
 struct sim_s3_counts {
     uint64_t accepted;
     uint64_t refused;   /* with a correct error */

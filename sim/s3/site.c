@@ -135,6 +135,8 @@ static void on_response(struct sim_exchange *exchange)
     sim_tell_called(run, visit->gateway->host,
                     TEXT("%s %s %s: %u", visit->is_signed ? "signed" : "unsigned", exchange->head.method,
                          exchange->head.target, exchange->status));
+    sim_s3_visit_end(site->s3, &visit->operation, exchange);
+    site->has_succeeded |= visit->operation.status == DFS_OK;
     sim_site_judge_response(visit);
     if (visit->next != NULL)
         visit->next(visit);
@@ -152,9 +154,22 @@ static void send_now(void *arg, struct sim_world *world)
     static const struct {
         const char *method;
         bool has_key;
-    } verbs[] = {{"GET", true},     {"GET", false},     {"PUT", true},    {"DELETE", true}, {"PUT", true},
-                 {"POST", false},   {"OPTIONS", false}, {"DELETE", true}, {"GET", false},   {"PUT", false},
-                 {"DELETE", false}, {"PUT", false},     {"DELETE", false}};
+        unsigned kind;
+    } verbs[] = {
+        [SITE_GET] = {"GET", true, SIM_OP_S3_GET},
+        [SITE_LIST] = {"GET", false, SIM_OP_S3_LIST},
+        [SITE_PUT] = {"PUT", true, SIM_OP_S3_PUT},
+        [SITE_DELETE] = {"DELETE", true, SIM_OP_S3_DELETE},
+        [SITE_COPY] = {"PUT", true, SIM_OP_S3_COPY},
+        [SITE_DELETE_BATCH] = {"POST", false, SIM_OP_S3_DELETE},
+        [SITE_PREFLIGHT] = {"OPTIONS", false, SIM_OP_S3_OTHER},
+        [SITE_UNTAG] = {"DELETE", true, SIM_OP_S3_OTHER},
+        [SITE_GET_SETTING] = {"GET", false, SIM_OP_S3_OTHER},
+        [SITE_PUT_SETTING] = {"PUT", false, SIM_OP_S3_OTHER},
+        [SITE_DELETE_SETTING] = {"DELETE", false, SIM_OP_S3_OTHER},
+        [SITE_CREATE] = {"PUT", false, SIM_OP_S3_OTHER},
+        [SITE_DESTROY] = {"DELETE", false, SIM_OP_S3_OTHER},
+    };
     struct site_visit *visit = arg;
     struct sim_site *site = visit->site;
     const struct sim_cluster *cluster = site->s3->run->cluster;
@@ -163,8 +178,8 @@ static void send_now(void *arg, struct sim_world *world)
         &sim_access_keys[sim_s3_chance(&visit->dice, 20) ? SIM_KEY_SPARE : SIM_KEY_OWNER];
 
     (void)world;
-    visit->gateway = &cluster->gateways[sim_s3_roll(&visit->dice, cluster->options.gateways)];
-    if (!is_running(site) || !sim_host_is_up(visit->gateway->host))
+    visit->gateway = sim_s3_gateway_from(site->s3, sim_s3_roll(&visit->dice, cluster->options.gateways));
+    if (!is_running(site))
         return;
     struct sim_s3_draft draft = {.arena = &site->s3->arena,
                                  .method = verbs[visit->verb].method,
@@ -177,6 +192,11 @@ static void send_now(void *arg, struct sim_world *world)
     draft.body = (const uint8_t *)describe(visit, &draft);
     draft.body_bytes = strlen((const char *)draft.body);
     sim_s3_sign(&draft, &visit->exchange);
+    sim_s3_visit_begin(site->s3, &visit->operation, verbs[visit->verb].kind, visit->gateway, draft.path);
+    if (!sim_host_is_up(visit->gateway->host)) {
+        sim_s3_visit_end(site->s3, &visit->operation, &visit->exchange);
+        return;
+    }
     visit->exchange.ended = on_response;
     sim_site_note_sent(visit);
     site->visits = dfs_grow_array(site->visits, site->visits_count, sizeof(struct site_visit *));

@@ -47,6 +47,7 @@ struct site_document {
 
 struct site_visit {
     struct sim_exchange exchange;
+    struct sim_operation operation;
     struct sim_site *site;
     struct sim_s3_dice dice;
     enum site_verb verb;
@@ -80,6 +81,7 @@ struct sim_site {
     struct site_visit **visits;
     size_t visits_count;
     uint32_t pending;
+    bool has_succeeded; /* some request */
     struct site_unlink *unlinks;
     size_t unlinks_count;
     size_t listed[SIM_GATEWAYS_MAX]; /* the state when the gateway last listed objects for expiry */

@@ -2,10 +2,8 @@
 
 #include "core/base/mem.h"
 #include "sim/history/history.h"
-#include "sim/world/listen.h"
 
 #include <string.h>
-#include <time.h>
 
 #define COUNT(array) (sizeof(array) / sizeof(array)[0])
 #define TEXT(...) sim_s3_print(&vault->s3->arena, __VA_ARGS__)
@@ -42,41 +40,21 @@ static void draw_version(struct vault_visit *visit)
         visit->version = vault->versions[count - 1 - sim_s3_roll(&visit->dice, 1 + sim_s3_roll(&visit->dice, count))];
 }
 
-static void name_version(struct vault_visit *visit, struct sim_s3_draft *draft)
+static void draw_retention(struct vault_visit *visit, dfs_wall_ns now)
 {
-    draw_version(visit);
-    visit->key = visit->version != NULL ? visit->version->key : visit->key;
-    sim_s3_pair(&draft->query, "versionId", visit->version != NULL ? visit->version->id : "null");
+    visit->locks.mode = sim_s3_chance(&visit->dice, 50) ? "COMPLIANCE" : "GOVERNANCE";
+    visit->locks.until_s = now / DFS_SECONDS + 1 + sim_s3_roll(&visit->dice, RETENTION_MAX_S);
 }
 
-static const char *draw_mode(struct vault_visit *visit)
-{
-    return sim_s3_chance(&visit->dice, 50) ? "COMPLIANCE" : "GOVERNANCE";
-}
-
-static const char *draw_date(struct vault_visit *visit, const struct sim_s3_draft *draft)
-{
-    const struct sim_vault *vault = visit->vault;
-    const time_t until = (time_t)(draft->now / DFS_SECONDS + 1 + sim_s3_roll(&visit->dice, RETENTION_MAX_S));
-    char text[sizeof "2000-01-01T00:00:00Z"];
-    struct tm parts;
-
-    (void)strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%SZ", gmtime_r(&until, &parts));
-    return TEXT("%s", text);
-}
-
-static void add_locks(struct vault_visit *visit, struct sim_s3_draft *draft)
+static void draw_locks(struct vault_visit *visit, dfs_wall_ns now)
 {
     const struct sim_tree_node *bucket =
         sim_tree_find(sim_history_tree(visit->vault->s3->run->history), dfs_text_of(VAULT_PATH), DFS_KIND_FOLDER);
     const unsigned percent = bucket != NULL && bucket->inode->versioning.has_lock != 0 ? 30 : 2;
 
-    if (sim_s3_chance(&visit->dice, percent)) {
-        sim_s3_pair(&draft->fields, "x-amz-object-lock-mode", draw_mode(visit));
-        sim_s3_pair(&draft->fields, "x-amz-object-lock-retain-until-date", draw_date(visit, draft));
-    }
     if (sim_s3_chance(&visit->dice, percent))
-        sim_s3_pair(&draft->fields, "x-amz-object-lock-legal-hold", "ON");
+        draw_retention(visit, now);
+    visit->locks.has_hold = sim_s3_chance(&visit->dice, percent);
 }
 
 /* The path that the policy would serve if the history were keys. */
@@ -111,26 +89,26 @@ static void describe_listing(struct vault_visit *visit, struct sim_s3_draft *dra
         sim_s3_pair(&draft->query, "delimiter", "/");
 }
 
-/* These two return the body. */
-static const char *describe_object(struct vault_visit *visit, struct sim_s3_draft *draft)
+static void draw_object(struct vault_visit *visit, struct sim_s3_draft *draft)
 {
     const struct sim_vault *vault = visit->vault;
     const enum vault_verb verb = visit->verb;
 
-    if (verb == VAULT_PUT || verb == VAULT_COPY)
-        add_locks(visit, draft);
-    else if (verb == VAULT_PEEK_AT_FILE)
+    if (verb == VAULT_PUT || verb == VAULT_COPY) {
+        draw_locks(visit, draft->now);
+    } else if (verb == VAULT_PEEK_AT_FILE) {
         visit->key = draw_old_file(visit);
-    else if (verb == VAULT_PEEK || sim_s3_chance(&visit->dice, verb == VAULT_DELETE ? 60 : 80))
-        name_version(visit, draft);
-    if ((verb == VAULT_DELETE || verb == VAULT_RETAIN) && sim_s3_chance(&visit->dice, 40))
-        sim_s3_pair(&draft->fields, "x-amz-bypass-governance-retention", "true");
+    } else if (verb == VAULT_PEEK || sim_s3_chance(&visit->dice, verb == VAULT_DELETE ? 60 : 80)) {
+        draw_version(visit);
+        visit->key = visit->version != NULL ? visit->version->key : visit->key;
+    }
+    visit->locks.bypasses = (verb == VAULT_DELETE || verb == VAULT_RETAIN) && sim_s3_chance(&visit->dice, 40);
     switch ((int)verb) {
     case VAULT_PUT:
         if (sim_s3_chance(&visit->dice, 10))
             sim_s3_pair(&draft->fields, "if-none-match", "*");
         visit->content = TEXT("%*zu", (int)sim_s3_roll(&visit->dice, CONTENT_BYTES_MAX), vault->visits_count);
-        return visit->content;
+        break;
     case VAULT_COPY:
         draw_version(visit);
         visit->content = visit->version != NULL ? visit->version->content : NULL;
@@ -138,25 +116,19 @@ static const char *describe_object(struct vault_visit *visit, struct sim_s3_draf
                     TEXT("/vault/%s?versionId=%s",
                          sim_s3_encode_path(draft->arena, visit->version != NULL ? visit->version->key : "a"),
                          visit->version != NULL ? visit->version->id : "null"));
-        return "";
-    case VAULT_DELETE:
-        if (visit->version != NULL)
-            visit->version->may_be_gone = true;
-        return "";
+        break;
     case VAULT_RETAIN:
-        sim_s3_pair(&draft->query, "retention", "");
-        const char *mode = draw_mode(visit);
-
-        return TEXT("<Retention><Mode>%s</Mode><RetainUntilDate>%s</RetainUntilDate></Retention>", mode,
-                    draw_date(visit, draft));
+        draw_retention(visit, draft->now);
+        break;
     case VAULT_HOLD:
-        sim_s3_pair(&draft->query, "legal-hold", "");
-        return TEXT("<LegalHold><Status>%s</Status></LegalHold>", sim_s3_chance(&visit->dice, 50) ? "ON" : "OFF");
+        visit->locks.has_hold = sim_s3_chance(&visit->dice, 50);
+        break;
     default:
-        return "";
+        break;
     }
 }
 
+/* Returns the body. */
 static const char *describe_bucket(struct vault_visit *visit, struct sim_s3_draft *draft)
 {
     const struct sim_vault *vault = visit->vault;
@@ -195,20 +167,11 @@ static const char *describe_bucket(struct vault_visit *visit, struct sim_s3_draf
 
 static void send(struct vault_visit *visit);
 
-static void on_response(struct sim_exchange *exchange)
+static void continue_listing(struct vault_visit *visit)
 {
-    struct vault_visit *visit = dfs_container_of(exchange, struct vault_visit, exchange);
-    struct sim_vault *vault = visit->vault;
-    const uint64_t words[] = {visit->verb, exchange->status, exchange->count};
-
-    vault->pending--;
-    sim_world_hash_add(vault->s3->run->world, words, sizeof words);
-    sim_tell_called(vault->s3->run, visit->gateway->host,
-                    TEXT("%s %s: %u", exchange->head.method, exchange->head.target, exchange->status));
-    sim_vault_judge(visit);
     if (!visit->has_more)
         return;
-    struct vault_visit *next = visit_new(vault, VAULT_LIST);
+    struct vault_visit *next = visit_new(visit->vault, VAULT_LIST);
 
     next->key = visit->key;
     next->known = visit->known;
@@ -221,34 +184,22 @@ static void on_response(struct sim_exchange *exchange)
 static void send_now(void *arg, struct sim_world *world)
 {
     struct vault_visit *visit = arg;
-    struct sim_vault *vault = visit->vault;
-    const struct sim_run *run = vault->s3->run;
-    const enum vault_verb verb = visit->verb;
-    const bool is_unsigned = verb == VAULT_PEEK || verb == VAULT_PEEK_AT_FILE;
-    const bool is_for_bucket = verb == VAULT_LIST || verb >= VAULT_CREATE;
+    const struct sim_s3 *s3 = visit->vault->s3;
 
     (void)world;
-    visit->gateway = &run->cluster->gateways[sim_s3_roll(&visit->dice, run->cluster->options.gateways)];
-    if (run->over || !sim_host_is_up(visit->gateway->host))
+    if (s3->run->over)
         return;
-    struct sim_s3_draft draft = {.arena = &vault->s3->arena,
-                                 .method = verb == VAULT_DELETE                                     ? "DELETE"
-                                           : verb == VAULT_GET || verb == VAULT_LIST || is_unsigned ? "GET"
-                                                                                                    : "PUT",
-                                 .is_anonymous = is_unsigned,
-                                 .key = sim_access_keys[SIM_KEY_OWNER].key,
-                                 .secret = sim_access_keys[SIM_KEY_OWNER].secret,
-                                 .now = sim_host_wall(visit->gateway->host)};
+    visit->gateway = sim_s3_gateway_from(s3, sim_s3_roll(&visit->dice, (uint64_t)s3->words->gateways));
+    visit->ended = continue_listing;
+    struct sim_s3_draft draft = sim_vault_draft(visit);
 
-    draft.body = (const uint8_t *)(is_for_bucket ? describe_bucket : describe_object)(visit, &draft);
-    draft.body_bytes = strlen((const char *)draft.body);
-    draft.path = is_for_bucket ? "/vault" : TEXT("/vault/%s", visit->key);
-    sim_s3_sign(&draft, &visit->exchange);
-    visit->exchange.ended = on_response;
-    vault->visits = dfs_grow_array(vault->visits, vault->visits_count, sizeof(struct vault_visit *));
-    vault->visits[vault->visits_count++] = visit;
-    vault->pending++;
-    sim_gateway_send(visit->gateway, &visit->exchange);
+    if (visit->verb == VAULT_LIST || visit->verb >= VAULT_CREATE) {
+        draft.body = (const uint8_t *)describe_bucket(visit, &draft);
+    } else {
+        draw_object(visit, &draft);
+        sim_vault_describe_object(visit, &draft);
+    }
+    sim_vault_send(visit, &draft);
 }
 
 /* The caller may be in a gateway's step. */
@@ -340,20 +291,25 @@ static void on_rolled_back(struct sim_run *run, void *arg, const struct sim_roll
         vault->was_rolled_back |= rollback->lost[i]->is_acknowledged;
 }
 
+struct sim_vault *sim_vault_new_idle(struct sim_s3 *s3, const char *bucket)
+{
+    static const struct sim_hooks hooks = {.changed = on_changed, .rolled_back = on_rolled_back};
+    struct sim_vault *vault = dfs_arena_take(&s3->arena, 1, sizeof *vault);
+
+    *vault = (struct sim_vault){.s3 = s3, .bucket = bucket};
+    sim_run_listen(s3->run, "s3-versions", &hooks, vault);
+    return vault;
+}
+
 struct sim_vault *sim_vault_new(struct sim_s3 *s3)
 {
     static const struct sim_message_hook messages[] = {{DFS_MSG_LIST_OBJECTS, SIM_SENT, on_page}};
-    static const struct sim_hooks hooks = {.begun = on_begun,
-                                           .messages = messages,
-                                           .messages_count = COUNT(messages),
-                                           .changed = on_changed,
-                                           .rolled_back = on_rolled_back};
+    static const struct sim_hooks hooks = {.begun = on_begun, .messages = messages, .messages_count = COUNT(messages)};
 
     if (s3->words->vault_requests == 0)
         return NULL;
-    struct sim_vault *vault = dfs_arena_take(&s3->arena, 1, sizeof *vault);
+    struct sim_vault *vault = sim_vault_new_idle(s3, "vault");
 
-    *vault = (struct sim_vault){.s3 = s3};
     sim_run_listen(s3->run, "s3-vault", &hooks, vault);
     return vault;
 }

@@ -369,8 +369,9 @@ void sim_s3_workload_begin(struct sim_s3 *s3)
     static const char *const buckets[] = {SIM_S3_SHARED, SIM_S3_PLAIN, SIM_S3_BRIEF};
     struct sim_s3_dice dice = dice_of(s3, "s3-buckets", 0);
     struct sim_run *run = s3->run;
+    const bool uses_buckets = s3->words->requests > 0 || (s3->words->programs > 0 && run->cluster->options.mounts > 0);
 
-    for (size_t i = 0; i < COUNT(buckets); i++) {
+    for (size_t i = 0; i < COUNT(buckets) && uses_buckets; i++) {
         struct sim_s3_request *creation = sim_s3_request_new(s3, &dice, SIM_S3_CREATE_BUCKET, buckets[i], "");
 
         creation->avoids_flaws = true;

@@ -844,13 +844,13 @@ static enum dfs_status check(struct dfs_key_reader *reader, const struct dfs_jso
     if ((reading->cluster_is_read || !has_cluster) && check_journal(reader, object, scenario) != DFS_OK &&
         !dfs_key_keep(reader))
         return DFS_BAD_CONFIG;
+    if (dfs_json_get(reader->doc, object, "duration") == NULL)
+        sim_implied_duration(scenario, TIME_MAX_NS);
     if ((reading->cluster_is_read || !has_cluster) &&
         (sim_s3_check(reader, object, scenario) != DFS_OK || sim_sync_check(reader, object, scenario) != DFS_OK ||
          sim_upgrade_check(reader, cluster, scenario) != DFS_OK) &&
         !dfs_key_keep(reader))
         return DFS_BAD_CONFIG;
-    if (dfs_json_get(reader->doc, object, "duration") == NULL)
-        sim_implied_duration(scenario, TIME_MAX_NS);
     if (sim_own_settle(reader, cluster, scenario) != DFS_OK && !dfs_key_keep(reader))
         return DFS_BAD_CONFIG;
     for (size_t i = 0; i < scenario->faults_count && reading->cluster_is_read; i++) {

@@ -1,5 +1,6 @@
 /* What a scenario file means without saying so: its default duration, and the other hosts in a fault's zone. */
 #include "sim/scenario/scenario_internal.h"
+#include "sim/scenario/scenario_s3.h"
 
 /* The workload continues this long after the last written time, so that it sees an outage end. */
 #define AFTERMATH_NS (10 * (int64_t)DFS_SECONDS)
@@ -16,7 +17,7 @@ static int64_t later(int64_t a, int64_t b)
 
 void sim_implied_duration(struct sim_scenario *scenario, int64_t max_ns)
 {
-    int64_t last_ns = 0;
+    int64_t last_ns = sim_s3_last_time(&scenario->s3);
 
     for (size_t i = 0; i < scenario->works_count; i++) {
         const struct sim_work *work = &scenario->works[i];

@@ -1,5 +1,7 @@
 /* The key "s3": gateways, their limits and their workload. */
-#include "sim/scenario/scenario_internal.h"
+#include "sim/scenario/scenario_s3.h"
+
+#include <string.h>
 
 #define GATEWAYS_DEFAULT 2
 
@@ -11,18 +13,30 @@
      .max = (high), \
      .default_text = (usual), \
      __VA_ARGS__}
+#define SEEN(member) .seen = DFS_KEY_SEEN_AT(struct sim_s3_words, member)
 
 static const struct dfs_conf_key rows[] = {
     ROW("gateways", DFS_KEY_COUNT, gateways, 1, SIM_GATEWAYS_MAX, NULL,
         .help = "Number of gateways, named g1, g2 and so on (default: 2)."),
-    ROW("requests", DFS_KEY_COUNT, requests, 1, 10000, "100", SIM_DRAWN(100, 20, 60),
+    {.name = "steps",
+     .type = DFS_KEY_LIST,
+     .flags = DFS_KEY_FIXED,
+     .offset = offsetof(struct sim_s3_words, steps),
+     .min = 1,
+     .max = SIM_S3_STEPS_MAX,
+     .items = &sim_s3_step_item,
+     .grow = sim_s3_steps_grow,
+     SIM_NOT_DRAWN("`vault_requests` draws the same requests"),
+     .help = "Single requests for the bucket `steps`, which has versioning and object lock. With steps, `requests` and "
+             "`programs` default to 0."},
+    ROW("requests", DFS_KEY_COUNT, requests, 0, 10000, "100", SEEN(requests_seen), SIM_DRAWN(100, 20, 60),
         .help = "Number of random S3 operations during the scenario. Some, such as a multipart upload, consist of "
                 "several requests."),
     ROW("site_requests", DFS_KEY_COUNT, site_requests, 0, 10000, "0", SIM_DRAWN(60, 60, 160),
         .help = "Number of requests for the bucket `site`, whose policy, lifecycle and CORS rules keep changing."),
-    ROW("programs", DFS_KEY_COUNT, programs, 0, 10000, "30", SIM_DRAWN(100, 10, 40),
+    ROW("programs", DFS_KEY_COUNT, programs, 0, 10000, "30", SEEN(programs_seen), SIM_DRAWN(100, 10, 40),
         .help = "Number of programs that use the files of the bucket `shared`, if there are mounts."),
-    ROW("size", DFS_KEY_SIZE, size, 0, 10 * SIM_MB, "30KB", .flags = DFS_KEY_SPREAD, SIM_DRAWN(100, 0, 70000),
+    ROW("size", DFS_KEY_SIZE, size, 0, SIM_S3_SIZE_MAX, "30KB", .flags = DFS_KEY_SPREAD, SIM_DRAWN(100, 0, 70000),
         .help = "Size of an object or part. If this is a range, each request picks a random size from the range."),
     ROW("flaws", DFS_KEY_SHARE, flaws_ppb, 0, 0, "0.2", SIM_DRAWN(50, 0, 400000000),
         .help = "Fraction of requests whose client stalls, disconnects, or sends a wrong digest or signature."),
@@ -68,25 +82,83 @@ static enum dfs_status check(struct dfs_key_reader *reader, const struct dfs_jso
 {
     struct sim_s3_words *words = base;
 
-    (void)reader, (void)object;
+    (void)reader;
+    words->line = object->line;
+    if (words->steps_count > 0 && !words->requests_seen)
+        words->requests = 0;
+    if (words->steps_count > 0 && !words->programs_seen)
+        words->programs = 0;
     if (words->gateways == 0)
         words->gateways = GATEWAYS_DEFAULT;
     return DFS_OK;
 }
 
-const struct dfs_keytable sim_s3_table = {.name = "s3",
-                                          SIM_ROWS(rows),
-                                          .check = check,
-                                          .help = "S3 gateways for the directory s3, and random requests to them."};
+const struct dfs_keytable sim_s3_table = {
+    .name = "s3", SIM_ROWS(rows), .check = check, .help = "S3 gateways for the directory s3, and requests to them."};
+
+int64_t sim_s3_last_time(const struct sim_s3_words *words)
+{
+    int64_t last_ns = words->remove_key_ns;
+
+    for (const struct sim_s3_step *step = words->steps; step < words->steps + words->steps_count; step++) {
+        const int64_t end_ns = step->repeat.until_seen ? step->repeat.until_ns : step->at_ns;
+
+        if (end_ns > last_ns)
+            last_ns = end_ns;
+    }
+    return last_ns;
+}
+
+/* Why this key would have no effect in the scenario, with the remedy. NULL: it has one. */
+static const char *why_idle(const struct sim_scenario *scenario, const char *key)
+{
+    const struct sim_s3_words *words = &scenario->s3;
+
+    if (strcmp(key, "programs") == 0 && words->programs > 0 && sim_scenario_mounts(scenario) == 0)
+        return "programs need a mount; set \"mounts\" in \"cluster\"";
+    if (strcmp(key, "flaws") == 0 && words->flaws_ppb > 0 && words->requests == 0)
+        return "applies only to random requests; set \"requests\"";
+    if (strcmp(key, "remove_key") != 0)
+        return NULL;
+    if (words->requests + words->site_requests == 0)
+        return "only random requests use that access key; set \"requests\"";
+    return words->remove_key_ns >= scenario->duration_ns ? SIM_S3_TOO_LATE : NULL;
+}
 
 enum dfs_status sim_s3_check(struct dfs_key_reader *reader, const struct dfs_json_node *object,
                              const struct sim_scenario *scenario)
 {
     const struct dfs_json_node *node = dfs_json_get(reader->doc, object, "s3");
+    const struct sim_s3_words *words = &scenario->s3;
 
-    if (node == NULL)
+    /* After a mistake in "s3", its own check has not run, and the steps may be incomplete. */
+    if (node == NULL || words->line == 0)
         return DFS_OK;
-    if (scenario->cluster.clients + scenario->s3.gateways > SIM_CLIENTS_MAX)
+    if (scenario->cluster.clients + words->gateways > SIM_CLIENTS_MAX)
         return dfs_key_refuse(reader, node, "a cluster has at most %d clients and gateways together", SIM_CLIENTS_MAX);
-    return DFS_OK;
+    if (words->steps_count == 0 && words->requests + words->site_requests + words->vault_requests == 0)
+        return dfs_key_refuse(reader, node, "the gateways would get no request; set \"requests\" or \"steps\"");
+    for (const struct dfs_json_node *at = dfs_json_first(reader->doc, node); at != NULL;
+         at = dfs_json_next(reader->doc, at)) {
+        if (why_idle(scenario, at->key) != NULL)
+            return dfs_key_refuse(reader, at, "%s", why_idle(scenario, at->key));
+    }
+    if (words->steps_count == 0)
+        return DFS_OK;
+    return sim_s3_steps_check(reader, dfs_json_get(reader->doc, node, "steps"), scenario);
+}
+
+json_t *sim_s3_json(const struct sim_scenario *scenario, json_t *object)
+{
+    const struct sim_s3_words *words = &scenario->s3;
+
+    for (size_t i = 0; i < sim_s3_table.count; i++) {
+        if (why_idle(scenario, rows[i].name) != NULL)
+            (void)json_object_del(object, rows[i].name);
+    }
+    if (words->steps_count > 0)
+        (void)json_object_set_new(object, "steps", json_array());
+    for (size_t i = 0; i < words->steps_count; i++)
+        (void)json_array_append_new(json_object_get(object, "steps"), sim_s3_step_json(&words->steps[i]));
+    return object;
 }

@@ -5,6 +5,7 @@
 #include "core/wire/message.h"
 #include "sim/scenario/new_defaults.h"
 #include "sim/scenario/scenario_internal.h"
+#include "sim/scenario/scenario_s3.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -453,7 +454,7 @@ json_t *sim_scenario_json(const struct sim_scenario *scenario)
     put(object, "disk", table_json(sim_scenario_part("disk"), &scenario->disk, &defaults.disk));
     put_some(object, "operator", table_json(sim_scenario_part("operator"), &scenario->admin, &defaults.admin));
     if (scenario->s3.gateways > 0)
-        put(object, "s3", table_json(&sim_s3_table, &scenario->s3, &defaults.s3));
+        put(object, "s3", sim_s3_json(scenario, table_json(&sim_s3_table, &scenario->s3, &defaults.s3)));
     if (scenario->trees.runs > 0)
         put(object, "trees", table_json(&sim_trees_table, &scenario->trees, &defaults.trees));
     if (scenario->mirror.interval_ns > 0)

@@ -493,6 +493,7 @@ static void forget_lines(struct sim_scenario *scenario)
         scenario->faults[i].line = 0;
     for (size_t i = 0; i < scenario->expects_count; i++)
         scenario->expects[i].line = 0;
+    scenario->s3.line = 0;
 }
 
 void sim_swarm_draw(uint64_t seed, uint32_t metadata, struct sim_scenario *scenario)
