@@ -14,7 +14,7 @@ import same
 import schedule
 import suite
 
-CORE = ("story", "sim/quick", "sim/regressions", "sim/swarm/more", "lint/pure", "lint/calls")
+CORE = ("story", "sim/quick", "sim/regressions", "sim/swarm/more", "unit/sim/features", "lint/pure", "lint/calls")
 CORE_UNITS = tuple(f"unit/{area}" for area in "base env wire conf auth client data meta files".split())
 SIMULATOR = ("story", "sim/quick/scenarios", "sim/quick/scripts", "sim/language", "sim/junit", "sim/outputs")
 ALWAYS = tuple(f"lint/{name}" for name in "layers text links format width flake8 mypy shellcheck mutants".split())

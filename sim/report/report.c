@@ -1,5 +1,7 @@
 #include "sim/report/report.h"
 
+#include "sim/report/features.h"
+
 #include <inttypes.h>
 #include <string.h>
 
@@ -434,6 +436,7 @@ void sim_report_run(FILE *out, const json_t *result, const char *repeat)
     print_operations(out, json_object_get(result, "operations"));
     sim_report_times(out, "  latency      ", json_object_get(result, "operations"));
     print_s3(out, json_object_get(stats, "s3"));
+    sim_features_print(out, result);
     sim_report_faults(out, "  fault        ", result);
     print_random_faults(out, json_object_get(stats, "random_faults"));
     print_partial(out, json_object_get(result, "evidence"));
