@@ -15,7 +15,7 @@
 static double last_start_ns(const struct sim_scenario *scenario, const struct sim_fault *fault)
 {
     const struct sim_host_counts counts = sim_scenario_hosts(scenario);
-    const struct sim_roles roles = {.count = sim_metas_count(counts)};
+    const struct sim_roles roles = sim_roles_assumed(sim_metas_count(counts), 0);
     struct sim_host_refs refs = fault->hosts;
     struct sim_host_set hosts = {{0}};
 

@@ -196,8 +196,8 @@ static const struct sim_option options[] = {
      .max = SIM_WHY_SUFFIXES_MAX,
      .help = "with --why: the number of reruns, each with different random numbers, that start at each candidate "
              "event (default 16)"},
-    SIM_OPTION_TIME(AT(time_ns), SIM_OPTION_SEEN_AT(struct run_options, why_options), "300s",
-                    "stop --why and print the findings so far"),
+    SIM_OPTION_CPU_TIME(AT(time_ns), SIM_OPTION_SEEN_AT(struct run_options, why_options), "300s",
+                        "stop --why and print the findings so far"),
     SIM_OPTION_TIMEOUT(AT(timeout_ns)),
     {.name = "real",
      .type = SIM_OPTION_FLAG,

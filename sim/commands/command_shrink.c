@@ -6,7 +6,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#define TIME_DEFAULT_NS (50 * DFS_SECONDS)
+#define TIME_DEFAULT_NS (100 * DFS_SECONDS)
 
 struct shrink_options {
     struct sim_shrink shrink;
@@ -46,7 +46,7 @@ static const struct sim_option options[] = {
      .offset = AT(output),
      .help = "write the minimized scenario and its seed to FILE"},
     SIM_OPTION_JOBS(AT(workers), SIM_SHRINK_WORKERS_MAX),
-    SIM_OPTION_TIME(AT(time_ns), 0, "50s", "stop and write the smallest scenario found so far"),
+    SIM_OPTION_CPU_TIME(AT(time_ns), 0, "100s", "stop and write the smallest scenario found so far"),
 };
 
 static int command_shrink(const struct sim_command *command, const char *program, int argc, char **argv)
@@ -100,7 +100,7 @@ static int command_shrink(const struct sim_command *command, const char *program
 const struct sim_command sim_command_shrink = {
     .name = "shrink",
     .line = "shrink SCENARIO --seed N -o SMALLER [--metadata N] [--recommended] [--features] [--private] [--sealed] "
-            "[--write-behind] [--s3] [--trees] [--mounts] [--packs] [--erasure] [-j N] [--time 50s]",
+            "[--write-behind] [--s3] [--trees] [--mounts] [--packs] [--erasure] [-j N] [--time 100s]",
     .run = command_shrink,
     SIM_OPTIONS(options),
     .before = "dfs-sim shrink SCENARIO --seed N -o SMALLER [options]    minimize a failing scenario\n\n"

@@ -34,14 +34,17 @@
      .help = "number of parallel processes (default: one per core)"}
 
 /* `then` says what happens after this time. */
-#define SIM_OPTION_TIME(at, seen_at, usual, then) \
+#define SIM_OPTION_TIME(at, seen_at, usual, then) SIM_OPTION_LIMIT(at, seen_at, usual, "after this time, " then)
+#define SIM_OPTION_CPU_TIME(at, seen_at, usual, then) \
+    SIM_OPTION_LIMIT(at, seen_at, usual, "after this much CPU time, " then)
+#define SIM_OPTION_LIMIT(at, seen_at, usual, words) \
     {.name = "time", \
      .argument = usual, \
      .type = SIM_OPTION_DURATION, \
      .offset = (at), \
      .seen = (seen_at), \
      .min = 1, \
-     .help = "after this time, " then}
+     .help = words}
 
 /* The time limit of one run. sim_command_seconds converts it for seconds_max. */
 #define SIM_OPTION_TIMEOUT(at) \

@@ -56,7 +56,7 @@ void exec_faults_report(struct exec *exec)
         const struct sim_fault *fault = &exec->scenario->faults[i];
 
         if (exec->faults[i].mounts != 0 && !exec->faults[i].has_met_job)
-            SIM_UNCHECKED(exec->run, "job_faults", "the job made no call that fault %zu (line %u, %s) could affect", i,
-                          fault->line, sim_fault_name(fault->kind));
+            SIM_UNCHECKED(exec->run, "job_faults", "the job made no call that fault %zu (line %u, %s) could affect",
+                          sim_fault_number(exec->scenario, i), fault->line, sim_fault_name(fault->kind));
     }
 }

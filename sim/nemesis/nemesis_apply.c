@@ -7,6 +7,7 @@
 #include "net_sim/partition.h"
 #include "sim/nemesis/damage.h"
 #include "sim/replicas/forged.h"
+#include "sim/scenario/roles.h"
 #include "sim/world/block_image.h"
 #include "sim/world/listen.h"
 #include "sim/world/others.h"
@@ -814,8 +815,11 @@ static_assert(SIM_FAULT_COUNT == 46, "a fault kind was added or removed; update 
 void sim_injection_begin(struct sim_injection *injection)
 {
     const struct action *action = &actions[injection->fault->kind];
+    const struct sim_host_ref *vacant = sim_roles_vacant(injection->fault);
 
     DFS_ASSERT(action->begin != NULL || action->host != NULL || action->pair != NULL);
+    if (vacant != NULL)
+        injection->plan->vacant = *vacant;
     if (action->begin != NULL)
         action->begin(injection);
     if (action->host != NULL)

@@ -98,11 +98,15 @@ static void explain_nothing(const struct sim_planned *plan, struct dfs_why *ret_
         dfs_why_set(ret_why, "never took effect%s%s", cause != NULL ? ": " : "", cause != NULL ? cause : "");
 }
 
-/* The swarm, its recordings and shrunk files may have a quota or a release that nothing uses. */
-static bool is_generated(const struct sim_scenario *scenario)
+static bool names_nobody(const struct sim_planned *plan, struct dfs_why *ret_why)
 {
-    return strstr(scenario->name, "swarm-") == scenario->name ||
-           strstr(scenario->description, "Shrunk from ") == scenario->description;
+    char role[SIM_HOST_NAME_BYTES];
+
+    if (plan->vacant.kind != SIM_HOST_NOBODY)
+        return false;
+    sim_host_ref_print(plan->vacant, role);
+    dfs_why_set(ret_why, "names the role \"%s\", which no server had then; choose another time, or name a host", role);
+    return true;
 }
 
 static bool is_within(const char *path, const char *directory)
@@ -118,7 +122,7 @@ static bool limits_nothing(const struct sim_planned *plan, struct dfs_why *ret_w
     const struct sim_run *run = plan->nemesis->run;
     const struct sim_quota *quota = &plan->fault->quota;
 
-    if (plan->fault->kind != SIM_FAULT_QUOTA || is_generated(run->scenario))
+    if (plan->fault->kind != SIM_FAULT_QUOTA || sim_scenario_is_generated(run->scenario))
         return false;
     bool is_used = strcmp(quota->account, "admin") == 0 || run->s3 != NULL;
 
@@ -135,7 +139,7 @@ static bool limits_nothing(const struct sim_planned *plan, struct dfs_why *ret_w
 
 static bool was_idle(const struct sim_planned *plan, struct dfs_why *ret_why)
 {
-    const char *words = is_generated(plan->nemesis->run->scenario) ? NULL : sim_planned_idle_words(plan);
+    const char *words = sim_scenario_is_generated(plan->nemesis->run->scenario) ? NULL : sim_planned_idle_words(plan);
 
     if (words != NULL)
         dfs_why_set(ret_why, "never took effect: %s", words);
@@ -163,37 +167,26 @@ static void add_fault(struct sim_nemesis *nemesis, const struct sim_planned *fir
     const struct sim_planned *end = nemesis->planned + nemesis->planned_count;
     struct sim_evidence evidence = {SIM_OF_FAULT, sim_fault_name(first->fault->kind), first->fault->line, .asked = 0};
     struct dfs_why why = {.text = ""};
+    const struct sim_scenario *scenario = nemesis->run->scenario;
     bool is_void = false;
 
     for (const struct sim_planned *plan = first; plan < end && (plan == first || plan->fault->is_again); plan++) {
         evidence.asked++;
-        evidence.done += plan->effect > 0;
+        evidence.done += plan->effect > 0 && plan->vacant.kind != SIM_HOST_NOBODY;
         is_void = is_void || sim_planned_turns_are_cut(plan, &why);
     }
-    if (evidence.done == 0)
-        explain_nothing(first, &why);
-    else if (is_void || limits_nothing(first, &why) || was_idle(first, &why))
+    if (evidence.done == 0) {
+        if (!names_nobody(first, &why))
+            explain_nothing(first, &why);
+    } else if (is_void || limits_nothing(first, &why) || was_idle(first, &why)) {
         evidence.done = 0;
-    else if (first->fault->kind != SIM_FAULT_RANDOM && is_cut(first, &why))
+    } else if (first->fault->kind != SIM_FAULT_RANDOM && is_cut(first, &why)) {
         evidence.gap = "fault_length";
-    sim_evidence_add(nemesis->run, evidence, "fault %zu (line %u, %s) %s", first->index, evidence.line, evidence.name,
-                     why.text);
-}
-
-static void add_upgrades(struct sim_run *run)
-{
-    const struct sim_cluster *cluster = run->cluster;
-    struct sim_evidence evidence = {.subject = SIM_OF_FAULT, .name = "upgraded"};
-
-    for (uint32_t i = 1; i <= sim_cluster_metas(cluster) + cluster->options.data + cluster->options.clients; i++) {
-        const struct sim_node *node = sim_host_user(sim_world_host_get(run->world, i));
-
-        evidence.asked += node->has.upgraded_ns != 0;
-        evidence.done += node->has.upgraded_ns != 0 && node->protocol == 0 && sim_host_lives(node->host) > 0;
+        if (!sim_scenario_is_generated(scenario))
+            evidence.done = 0;
     }
-    if (evidence.asked > 0 && !is_generated(run->scenario))
-        sim_evidence_add(run, evidence,
-                         "no host was upgraded: an upgrade needs a restart after the time given in \"upgraded\"");
+    sim_evidence_add(nemesis->run, evidence, "fault %zu (line %u, %s) %s", sim_fault_number(scenario, first->index),
+                     evidence.line, evidence.name, why.text);
 }
 
 void sim_nemesis_evidence(struct sim_nemesis *nemesis)
@@ -209,5 +202,4 @@ void sim_nemesis_evidence(struct sim_nemesis *nemesis)
         if (plan->fault->line > 0 && !plan->fault->is_again)
             add_fault(nemesis, plan);
     }
-    add_upgrades(nemesis->run);
 }

@@ -24,6 +24,7 @@ struct sim_planned {
     uint64_t passed_over;   /* RANDOM: faults that found no host */
     dfs_time_ns last_start; /* of the scenario; set at the end of the run */
     bool fired;
+    struct sim_host_ref vacant;        /* of the kind NOBODY if it has named a role that no server had */
     struct dfs_why error;              /* the last one that an operator's command returned */
     struct sim_log_snapshot *snapshot; /* JOURNAL, PUT_BACK; NULL: not taken yet */
 };
@@ -220,7 +221,7 @@ void sim_injection_add_secret(struct sim_injection *injection, uint32_t number, 
 void sim_nemesis_control_free(struct sim_nemesis *nemesis);
 
 /* nemesis_roles.c */
-/* As sim_host_refs_expand, but "leader" and "standby" add only the server that has the role now. */
+/* As sim_host_refs_expand, but the roles add only the server that has the role now. */
 void sim_nemesis_hosts_now(const struct sim_nemesis *nemesis, const struct sim_host_refs *refs,
                            struct sim_host_set *set);
 /* Replaces the roles among the hosts that the fault affects. Returns whether there were any. */

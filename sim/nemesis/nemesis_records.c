@@ -2,6 +2,7 @@
 #include "sim/nemesis/nemesis_internal.h"
 
 #include "sim/model/service.h"
+#include "sim/nemesis/features.h"
 #include "sim/world/listen.h"
 #include "sim/replicas/copies.h"
 
@@ -138,7 +139,7 @@ const char *sim_planned_idle_words(const struct sim_planned *plan)
         return "no fault drains this server";
     if (plan->fault->kind == SIM_FAULT_STORAGE && plan->fault->label == DFS_LABEL_CODED &&
         !sim_copies_has_shards(plan->nemesis->run))
-        return "no block was coded; that needs six data servers, and blocks of 400 KB older than erasure_after";
+        return "no block was coded; " SIM_CODING_NEEDS;
     return NULL;
 }
 
@@ -176,13 +177,18 @@ static json_t *record_json(const struct sim_run *run, const struct record *recor
         sim_host_refs_expand(&fault->hosts, sim_scenario_hosts(run->scenario), &named);
     }
     for (uint32_t i = 0; i < sim_hosts_count(sim_scenario_hosts(run->scenario)); i++) {
-        if (sim_host_set_has(&named, i))
+        if (sim_host_set_has(&named, i) && fault->kind != SIM_FAULT_STORAGE)
             (void)json_array_append_new(hosts, json_string(sim_host_name(sim_run_host(run, i))));
     }
     json_t *item = json_pack("{s:i, s:s, s:o, s:I, s:I, s:I}", "line", (int)fault->line, "kind",
                              sim_fault_name(fault->kind), "hosts", hosts, "times", (json_int_t)record->starts,
                              "succeeded", (json_int_t)record->succeeded, "failed", (json_int_t)record->failed);
 
+    if (fault->kind == SIM_FAULT_STORAGE)
+        (void)json_object_set_new(item, "label", json_string(sim_label_name(fault->label)));
+    if (record->starts > 0 && sim_fault_is_trouble(fault->kind) && sim_scenario_may_code(run->scenario))
+        (void)json_object_set_new(item, "coded_blocks",
+                                  json_integer((json_int_t)sim_features_coded_at(run, record->index)));
     if (record->starts > 0)
         (void)json_object_set_new(item, "from_ms", json_integer((json_int_t)(record->began_at / DFS_MILLISECONDS)));
     if (fault->for_ns > 0 && record->ends > 0)

@@ -1,16 +1,19 @@
-/* Resolves the hosts "leader" and "standby" in the simulated cluster. */
+/* Resolves the hosts "leader", "standby" and "spare" in the simulated cluster. */
 #include "sim/nemesis/nemesis_internal.h"
 
+#include "sim/nemesis/features.h"
 #include "sim/scenario/roles.h"
 
 static struct sim_roles roles_now(struct sim_cluster *cluster)
 {
-    struct sim_roles roles = {.count = sim_cluster_metas(cluster)};
+    const struct sim_in_sync in_sync = sim_in_sync_now(cluster);
+    struct sim_roles roles = {.count = sim_cluster_metas(cluster), .is_streamed = in_sync.is_streamed};
 
     for (uint32_t i = 0; i < roles.count; i++) {
         const struct sim_host *host = sim_cluster_meta_node(cluster, i)->host;
 
         roles.is_up[i] = sim_host_is_up(host);
+        roles.is_in_sync[i] = in_sync.has[i];
         if (host == sim_cluster_meta_host(cluster))
             roles.leader = i;
     }

@@ -32,7 +32,7 @@ static bool fault_is_real(const struct sim_fault *fault)
 static bool cuts_journal(const struct sim_fault *fault, struct sim_host_counts counts)
 {
     for (uint32_t leader = 0; fault->kind == SIM_FAULT_PARTITION && leader < sim_metas_count(counts); leader++) {
-        const struct sim_roles roles = {.count = sim_metas_count(counts), .leader = leader};
+        const struct sim_roles roles = sim_roles_assumed(sim_metas_count(counts), leader);
         struct sim_fault resolved = *fault;
         struct sim_host_set groups[SIM_GROUPS_MAX];
         uint32_t with_journal = 0; /* bits of groups */
@@ -155,7 +155,7 @@ static bool is_logged(enum sim_event event)
 static bool may_miss_evictions(const struct sim_scenario *scenario, const struct sim_host_refs *watched)
 {
     const struct sim_host_counts counts = sim_scenario_hosts(scenario);
-    const struct sim_roles roles = {.count = sim_metas_count(counts)};
+    const struct sim_roles roles = sim_roles_assumed(sim_metas_count(counts), 0);
     struct sim_host_set servers = {{0}};
     bool has_new_leader = false;
     bool has_absentee = false;
@@ -189,6 +189,8 @@ static const char *unsupported(const struct sim_scenario *scenario, const struct
     switch ((int)expect->kind) {
     case SIM_EXPECT_BALANCED:
         return "\"balanced\"";
+    case SIM_EXPECT_CODED:
+        return "\"coded\"";
     case SIM_EXPECT_DRAINED:
         return "\"drained\"";
     case SIM_EXPECT_MIRROR_LAG:

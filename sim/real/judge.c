@@ -247,6 +247,7 @@ static bool expected(const struct sim_real_course *course, const struct sim_expe
     case SIM_EXPECT_OPERATIONS:
         return served(course, expect, ret_measured, ret_vacuous);
     case SIM_EXPECT_BALANCED: /* sim_real_form refuses these */
+    case SIM_EXPECT_CODED:
     case SIM_EXPECT_DRAINED:
     case SIM_EXPECT_REACHES:
     case SIM_EXPECT_MIRROR_LAG:
@@ -311,8 +312,8 @@ static bool is_vacuous(const struct sim_real_course *course, char *reason, size_
 
         if (fault->is_again || took_effect(course, i))
             continue;
-        (void)snprintf(reason, room, "fault %zu (line %u, %s) never took effect", i, fault->line,
-                       sim_fault_name(fault->kind));
+        (void)snprintf(reason, room, "fault %zu (line %u, %s) never took effect", sim_fault_number(course->scenario, i),
+                       fault->line, sim_fault_name(fault->kind));
         return true;
     }
     if (course->is_metadata_down) {

@@ -223,6 +223,7 @@ void sim_risk_inspect(struct sim_risks *risks, struct sim_run *run, uint32_t ser
 struct survey {
     const struct sim_run *run;
     struct sim_shortfall found;
+    uint32_t fewest; /* replicas, or as safe as so many */
 };
 
 static void survey_block(void *arg, const struct sim_version *version, const struct sim_block *block,
@@ -233,9 +234,13 @@ static void survey_block(void *arg, const struct sim_version *version, const str
     const uint32_t intact = (uint32_t)dfs_max(copies->good, sim_shards_as_replicas(copies->shards));
 
     (void)version;
-    if (intact < wanted && (survey->found.blocks++ == 0 || intact < survey->found.intact)) {
-        survey->found.intact = intact;
-        survey->found.wanted = wanted;
+    if (intact < wanted && (survey->found.blocks++ == 0 || intact < survey->fewest)) {
+        const bool is_coded = copies->shards > 0 && (copies->good == 0 || intact > copies->good);
+
+        survey->fewest = intact;
+        survey->found.intact = is_coded ? copies->shards : intact;
+        survey->found.wanted = is_coded ? DFS_SHARDS : wanted;
+        survey->found.is_coded = is_coded;
     }
 }
 

@@ -71,6 +71,7 @@ struct sim_shortfall {
     uint64_t blocks;
     uint32_t intact;
     uint32_t wanted;
+    bool is_coded; /* those two count shards */
 };
 struct sim_shortfall sim_risk_shortfall(struct sim_run *run);
 

@@ -38,7 +38,7 @@ void sim_cause_of(const json_t *result, char *text, size_t room)
     }
     for (size_t i = 0; i < json_array_size(expectations); i++) {
         if (!json_is_true(json_object_get(json_array_get(expectations, i), "ok"))) {
-            (void)snprintf(text, room, "expectation %zu", i);
+            (void)snprintf(text, room, "expectation %zu", i + 1);
             return;
         }
     }

@@ -262,8 +262,8 @@ static void on_fault(struct sim_run *run, void *state, size_t index, const struc
         bar_begin(html, index, fault, number == UINT32_MAX ? -1 : (int)number, ms_of(sim_run_time(run)));
     else
         bars_end(html, fault, ms_of(sim_run_time(run)));
-    (void)snprintf(words, sizeof words, "%s (fault %zu) %s", sim_fault_name(fault->kind), index,
-                   begins ? "starts" : "ends");
+    (void)snprintf(words, sizeof words, "%s (fault %zu) %s", sim_fault_name(fault->kind),
+                   sim_fault_number(run->scenario, index), begins ? "starts" : "ends");
     row(html, run, "fault", host_name(host), words);
 }
 

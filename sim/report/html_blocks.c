@@ -1,5 +1,6 @@
 #include "core/base/mem.h"
-#include "sim/replicas/copies.h"
+#include "sim/nemesis/features.h"
+#include "sim/replicas/shards.h"
 #include "sim/report/html_parts.h"
 
 #include <string.h>
@@ -18,6 +19,7 @@ struct followed {
     uint32_t anywhere;
     uint32_t wanted;
     uint64_t look; /* number of the newest sample that found it */
+    bool is_coded; /* then the three counts are of shards */
     bool gone;
 };
 
@@ -33,6 +35,10 @@ struct sim_html_blocks {
     uint64_t lost;
     uint64_t under; /* blocks with fewer good copies than their own replication, and with more */
     uint64_t over;
+    uint64_t coded;
+    uint64_t coded_whole;
+    struct sim_host_set active;
+    struct sim_host_set running;
     uint64_t *by_copies; /* counts of the present sample; wanted + 2 entries */
 };
 
@@ -77,10 +83,46 @@ static void change(struct sim_html_blocks *blocks, struct followed *followed, in
                    uint32_t anywhere)
 {
     if (json_array_size(followed->row) < CHANGES_MAX)
-        (void)json_array_append_new(followed->row, json_pack("[f,i,o,i,i]", now_ms(blocks), copies, hosts,
-                                                             (int)anywhere, (int)followed->wanted));
+        (void)json_array_append_new(followed->row,
+                                    json_pack("[f,i,o,i,i,i]", now_ms(blocks), copies, hosts, (int)anywhere,
+                                              (int)followed->wanted, (int)followed->is_coded));
     else
         json_decref(hosts);
+}
+
+/* The active servers that have a shard. */
+static json_t *shard_hosts_of(const struct sim_html_blocks *blocks, const struct sim_block *block)
+{
+    json_t *hosts = json_array();
+
+    for (uint32_t i = 0; i < DFS_SHARDS; i++) {
+        const struct sim_block *shard = block->stripe->shards[i];
+
+        for (uint32_t k = 0; shard != NULL && k < shard->holders_count; k++) {
+            const uint32_t data = shard->holders[k].data;
+
+            if (sim_host_set_has(&blocks->active, 2 + data) && sim_copies_has(blocks->run, data, shard))
+                (void)json_array_append_new(hosts, json_integer(2 + (json_int_t)data));
+        }
+    }
+    return hosts;
+}
+
+/* A block counts by its shards as soon as they are safer than the replicas that its conversion has yet to delete. */
+static struct followed state_of(const struct sim_html_blocks *blocks, const struct sim_block *block,
+                                const struct sim_block_copies *copies)
+{
+    if (!sim_block_is_coded(blocks->run, block, copies) && sim_shards_as_replicas(copies->shards) <= copies->good)
+        return (struct followed){.places = copies->places,
+                                 .good = copies->good,
+                                 .anywhere = copies->anywhere,
+                                 .wanted = block->risk.wanted != 0 ? block->risk.wanted : blocks->wanted};
+    const uint32_t running = sim_shards_on(blocks->run, block, &blocks->running);
+
+    return (struct followed){.is_coded = true,
+                             .good = copies->shards,
+                             .anywhere = running >= DFS_SHARDS_NEEDED ? running : copies->anywhere,
+                             .wanted = DFS_SHARDS};
 }
 
 static void on_block(void *arg, const struct sim_version *version, const struct sim_block *block,
@@ -88,24 +130,44 @@ static void on_block(void *arg, const struct sim_version *version, const struct 
 {
     struct sim_html_blocks *blocks = arg;
     struct followed *followed = follow(blocks, version, block);
-    const uint32_t wanted = block->risk.wanted != 0 ? block->risk.wanted : blocks->wanted;
+    struct followed now = state_of(blocks, block, copies);
 
-    blocks->under += copies->good < wanted;
-    blocks->over += copies->good > wanted;
-    blocks->lost += copies->anywhere == 0;
-    blocks->by_copies[copies->good <= blocks->wanted ? copies->good : blocks->wanted + 1]++;
+    blocks->under += now.good < now.wanted;
+    blocks->over += now.good > now.wanted;
+    blocks->lost += now.anywhere == 0;
+    blocks->coded += now.is_coded;
+    blocks->coded_whole += now.is_coded && now.good == now.wanted;
+    if (!now.is_coded)
+        blocks->by_copies[now.good <= blocks->wanted ? now.good : blocks->wanted + 1]++;
     if (followed == NULL)
         return;
+    json_t *hosts = now.is_coded ? shard_hosts_of(blocks, block) : NULL;
+
+    for (size_t i = 0; i < json_array_size(hosts); i++) /* so that a moved shard is a change */
+        now.places = sim_mix(now.places, (uint64_t)json_integer_value(json_array_get(hosts, i)));
     followed->look = blocks->look;
-    if (!followed->gone && followed->places == copies->places && followed->good == copies->good &&
-        followed->anywhere == copies->anywhere && followed->wanted == wanted)
+    if (!followed->gone && followed->places == now.places && followed->good == now.good &&
+        followed->anywhere == now.anywhere && followed->wanted == now.wanted) {
+        json_decref(hosts);
         return;
-    followed->gone = false;
-    followed->wanted = wanted;
-    followed->places = copies->places;
-    followed->good = copies->good;
-    followed->anywhere = copies->anywhere;
-    change(blocks, followed, (int)copies->good, hosts_of(block, copies->places), copies->anywhere);
+    }
+    now.id = followed->id;
+    now.row = followed->row;
+    now.look = followed->look;
+    *followed = now;
+    change(blocks, followed, (int)now.good, now.is_coded ? hosts : hosts_of(block, now.places), now.anywhere);
+}
+
+static void note_servers(struct sim_html_blocks *blocks)
+{
+    (void)sim_copies_active(blocks->run, &blocks->active);
+    blocks->running = blocks->active;
+    for (uint32_t i = 0; i < blocks->run->cluster->options.data; i++) {
+        const struct sim_host *host = sim_copies_host(blocks->run, i);
+
+        if (sim_host_is_up(host) && !sim_host_is_paused(host))
+            sim_host_set_add(&blocks->running, 2 + i);
+    }
 }
 
 void sim_html_blocks_look(struct sim_html_blocks *blocks)
@@ -114,7 +176,10 @@ void sim_html_blocks_look(struct sim_html_blocks *blocks)
     blocks->lost = 0;
     blocks->under = 0;
     blocks->over = 0;
+    blocks->coded = 0;
+    blocks->coded_whole = 0;
     blocks->more = 0;
+    note_servers(blocks);
     memset(blocks->by_copies, 0, (blocks->wanted + 2) * sizeof *blocks->by_copies);
     const uint32_t active = sim_copies_each(blocks->run, on_block, blocks);
 
@@ -126,8 +191,9 @@ void sim_html_blocks_look(struct sim_html_blocks *blocks)
         followed->gone = true;
         change(blocks, followed, -1, json_array(), 0);
     }
-    json_t *row = json_pack("[f,i,I,I,I]", now_ms(blocks), (int)active, (json_int_t)blocks->lost,
-                            (json_int_t)blocks->under, (json_int_t)blocks->over);
+    json_t *row =
+        json_pack("[f,i,I,I,I,I,I]", now_ms(blocks), (int)active, (json_int_t)blocks->lost, (json_int_t)blocks->under,
+                  (json_int_t)blocks->over, (json_int_t)blocks->coded_whole, (json_int_t)blocks->coded);
 
     for (uint32_t i = 0; i < blocks->wanted + 2; i++)
         (void)json_array_append_new(row, json_integer((json_int_t)blocks->by_copies[i]));

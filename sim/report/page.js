@@ -25,7 +25,7 @@
 
   const failed = result.expectations.filter(e => !e.ok);
   const failures = result.violations.map(v => ({ at: v.at_ms * 1000, name: v.checker, host: v.host || '', words: v.message, when: `at ${v.at_ms / 1000} s` }))
-    .concat(failed.map(e => ({ at: (e.at_ms ?? data.end_ms) * 1000, name: `expectation ${e.index}`, host: '', words: e.message || '',
+    .concat(failed.map(e => ({ at: (e.at_ms ?? data.end_ms) * 1000, name: `expectation ${e.index + 1}`, host: '', words: e.message || '',
       when: e.at_ms == null ? 'detected at the end' : `at ${e.at_ms / 1000} s` })));
   // The reason repeats the messages of violations and expectations. Only its other lines are shown.
   const rest = (result.reason || '').split('\n').filter(line => line.trim() && !failures.some(f => f.words && line.includes(f.words)));
@@ -68,7 +68,7 @@
     const cards = [[result.messages.toLocaleString('en'), 'messages'], [result.events.toLocaleString('en'), 'events'],
       [ops[0].toLocaleString('en'), 'operations succeeded'], [ops[1].toLocaleString('en'), 'failed'],
       ...(ops[2] ? [[ops[2].toLocaleString('en'), 'correctly refused']] : []), [time(result.stats.under_replicated.longest_ms * 1000), 'longest under-replication'],
-      ...(result.stats.unrepaired ? [[`${result.stats.unrepaired.intact} of ${result.stats.unrepaired.wanted}`, 'replicas left of the worst block']] : [])];
+      ...(result.stats.unrepaired ? [[`${result.stats.unrepaired.intact} of ${result.stats.unrepaired.wanted}`, `${result.stats.unrepaired.of} left of the worst block`]] : [])];
     put('cards', ...cards.map(([a, b]) => element('div', { class: 'card' }, element('b', {}, String(a)), element('span', {}, b))));
   }
 
@@ -127,15 +127,18 @@
       return { title: `journal ${verb} by ${hostName(host)}`, at: ms * 1000, rows: [['completed at', said(Math.round(ms * 1000))], ['status', status]] };
     },
     sample: i => {
-      const [ms, active, lost, , , ...by] = data.samples[i];
+      const [ms, active, lost, , , whole, coded, ...by] = data.samples[i];
       return { title: 'replicas of all blocks', at: ms * 1000, rows: [['sampled at', said(ms * 1000)], ['active servers', active],
-        ...by.map((n, k) => [`${k > data.replication ? 'more than ' + data.replication : k} intact ${k === 1 ? 'replica' : 'replicas'} on active servers`, count(n, 'block')]), ['no replica on a running server', count(lost, 'block')]] };
+        ...by.map((n, k) => [`${k > data.replication ? 'more than ' + data.replication : k} intact ${k === 1 ? 'replica' : 'replicas'} on active servers`, count(n, 'block')]),
+        ...(coded ? [['coded, with all shards', count(whole, 'block')], ['coded, with shards missing', count(coded - whole, 'block')]] : []),
+        ['not readable from running servers', count(lost, 'block')]] };
     },
     host: i => ({ title: hostName(i) + (data.sites.length ? ` in site-${data.sites[i]}` : ''), rows: data.spans.filter(s => s[0] === i).map(([, a, b, state]) => [state, `${said(Math.round(a * 1000))} to ${said(Math.round(b * 1000))}`]) }),
     block: i => {
       const [path, index, generation, ...changes] = data.blocks[i];
-      return { title: `block ${index} of ${path || 'a file'}`, rows: [['generation', generation], ...changes.map(([ms, n, hosts, anywhere]) => [said(Math.round(ms * 1000)),
-        n < 0 ? 'removed' : anywhere === 0 ? 'no replica' : hosts.map(hostName).join(', ') || 'not on any active server'])] };
+      return { title: `block ${index} of ${path || 'a file'}`, rows: [['generation', generation], ...changes.map(([ms, n, hosts, anywhere, , coded]) => [said(Math.round(ms * 1000)),
+        n < 0 ? 'removed' : anywhere === 0 ? (coded ? 'too few shards' : 'no replica')
+          : (coded ? 'shards: ' : '') + (hosts.map(hostName).join(', ') || 'not on any active server')])] };
     },
     failure: i => ({ title: failures[i].name, at: failures[i].at, rows: [], near: failures[i] })
   };
@@ -203,20 +206,21 @@
   }
 
   const blocks = data.blocks.map(([path, index, , ...changes], i) => {
-    let fewest = Infinity, lack = 0;
-    changes.forEach(([ms, n, , , wanted], k) => {
+    let fewest = Infinity, shown = '', lack = 0;
+    changes.forEach(([ms, n, , , wanted, coded], k) => {
       if (n < 0) return;
       const until = k + 1 < changes.length ? changes[k + 1][0] : data.end_ms;
-      fewest = Math.min(fewest, n);
+      const worth = coded ? Math.max(0, n - 3) : n; // four shards are as safe as one replica
+      if (worth < fewest) [fewest, shown] = [worth, coded ? count(n, 'shard') : n];
       if (n < wanted) lack += until - ms;
     });
     const last = changes.at(-1);
-    return { i, path, index, fewest: fewest === Infinity ? '' : fewest, lack, end: !last || last[1] < 0 ? 'removed' : last[2].map(hostName).join(', ') || 'no active server' };
+    return { i, path, index, fewest: fewest === Infinity ? '' : fewest, shown, lack, end: !last || last[1] < 0 ? 'removed' : last[2].map(hostName).join(', ') || 'no active server' };
   }).sort((a, b) => a.fewest - b.fewest || b.lack - a.lack);
   function showBlocks() {
     const words = at('find-block').value.toLowerCase(), hit = blocks.filter(b => !words || b.path.toLowerCase().includes(words));
     put('blocks', ...hit.slice(0, BLOCKS_SHOWN).map(b => element('tr', pressed(() => choose({ kind: 'block', index: b.i }, true)),
-      element('td', {}, b.path), ...[b.index, b.fewest, Math.round(b.lack)].map(x => element('td', { class: 'number' }, String(x))), element('td', {}, b.end))));
+      element('td', {}, b.path), ...[b.index, b.shown, Math.round(b.lack)].map(x => element('td', { class: 'number' }, String(x))), element('td', {}, b.end))));
     put('block-count', `${hit.length} of ${count(blocks.length, 'block')}, fewest replicas first` + (hit.length > BLOCKS_SHOWN ? `, ${BLOCKS_SHOWN} shown` : '')
       + (data.blocks_more ? `; ${data.blocks_more} more are not listed` : '') + '. Select one to show it in the diagram.');
   }
@@ -240,7 +244,7 @@
         key('border-color: var(--warn)', 'failed'), key('background: var(--bad)', 'never answered')),
       ...(result.leaders.length ? [line('metadata', key('background: var(--accent)', 'leader'), key('background: var(--bad-soft)', 'no leader'), key('background: var(--g1)', 'journal append'),
         key('background: var(--g3)', 'claim'), key('background: var(--g0)', 'heartbeat or other operation'), key('background: var(--bad)', 'rejected or timed out'))] : []),
-      line('blocks', key('background: var(--good)', 'fully replicated'), key('background: var(--warn)', 'under-replicated'), key('background: var(--bad)', 'no replica on a running server'), key('background: var(--g3)', 'over-replicated')),
+      line('blocks', key('background: var(--good)', 'fully replicated'), key('background: var(--g2)', 'coded, with all shards'), key('background: var(--warn)', 'under-replicated'), key('background: var(--bad)', 'not readable from running servers'), key('background: var(--g3)', 'over-replicated')),
       line('messages', element('span', {}, 'lines run from sender to receiver and end in a dot; lost messages are dashed red with a cross; when zoomed out, darker cells mean more messages')));
   }
 

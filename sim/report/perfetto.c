@@ -216,8 +216,8 @@ static void on_fault(struct sim_run *run, void *state, size_t index, const struc
 {
     char words[64];
 
-    (void)run;
-    (void)snprintf(words, sizeof words, "fault %zu %s", index, begins ? "starts" : "ends");
+    (void)snprintf(words, sizeof words, "fault %zu %s", sim_fault_number(run->scenario, index),
+                   begins ? "starts" : "ends");
     put_instant(state, host, now_of(state), sim_fault_name(fault->kind), words);
 }
 

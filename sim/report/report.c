@@ -145,6 +145,36 @@ static void print_evictions(FILE *out, const json_t *evictions)
     (void)fprintf(out, "%s\n", json_array_size(evictions) == 0 ? "none" : "");
 }
 
+static void print_in_sync(FILE *out, const json_t *term)
+{
+    enum { SETS_SHOWN = 3 };
+    const json_t *sets = json_object_get(term, "in_sync");
+
+    for (size_t i = 0; i < json_array_size(sets) && i < SETS_SHOWN; i++) {
+        const json_t *set = json_array_get(sets, i);
+        const json_t *hosts = json_object_get(set, "hosts");
+
+        (void)fprintf(out, "%s%s", i == 0 ? "; in sync: " : ", ", json_array_size(hosts) == 0 ? "none" : "");
+        for (size_t k = 0; k < json_array_size(hosts); k++)
+            (void)fprintf(out, "%s%s", k > 0 ? " and " : "", json_string_value(json_array_get(hosts, k)));
+        if (integer(set, "from_ms") > integer(term, "from_ms"))
+            (void)fprintf(out, " from %.3f s", (double)integer(set, "from_ms") / 1e3);
+    }
+    if (json_array_size(sets) > SETS_SHOWN)
+        (void)fprintf(out, ", and %zu more sets", json_array_size(sets) - SETS_SHOWN);
+}
+
+static void print_features(FILE *out, const json_t *features)
+{
+    const char *name;
+    json_t *words;
+
+    json_object_foreach((json_t *)(uintptr_t)features, name, words)
+    {
+        (void)fprintf(out, "  %-12s %s\n", name, json_string_value(words));
+    }
+}
+
 static void print_leaders(FILE *out, const json_t *leaders)
 {
     const size_t count = json_array_size(leaders);
@@ -156,6 +186,7 @@ static void print_leaders(FILE *out, const json_t *leaders)
                       (double)integer(term, "from_ms") / 1e3);
         if (json_is_integer(json_object_get(term, "to_ms")))
             (void)fprintf(out, " to %.3f s", (double)integer(term, "to_ms") / 1e3);
+        print_in_sync(out, term);
         (void)fprintf(out, "\n");
     }
     if (count > SHOWN_MAX)
@@ -264,6 +295,8 @@ void sim_report_faults(FILE *out, const char *head, const json_t *result)
         const bool has_ended = json_object_get(fault, "to_ms") != NULL;
 
         (void)fprintf(out, "%s%s (line %lld): ", head, text(fault, "kind"), (long long)integer(fault, "line"));
+        if (json_object_get(fault, "label") != NULL)
+            (void)fprintf(out, "label %s, ", text(fault, "label"));
         for (size_t k = 0; k < json_array_size(hosts) && k < HOSTS_SHOWN; k++)
             (void)fprintf(out, "%s, ", json_string_value(json_array_get(hosts, k)));
         if (json_array_size(hosts) > HOSTS_SHOWN)
@@ -277,6 +310,8 @@ void sim_report_faults(FILE *out, const char *head, const json_t *result)
                           (double)integer(fault, "from_ms") / 1e3);
         if (has_ended)
             (void)fprintf(out, " to %.3f s", (double)integer(fault, "to_ms") / 1e3);
+        if (json_object_get(fault, "coded_blocks") != NULL)
+            (void)fprintf(out, "; coded blocks: %lld", (long long)integer(fault, "coded_blocks"));
         if (integer(fault, "failed") > 0)
             (void)fprintf(out, "; %lld of %lld operations failed", (long long)integer(fault, "failed"),
                           (long long)(integer(fault, "failed") + integer(fault, "succeeded")));
@@ -330,9 +365,10 @@ static void print_risk(FILE *out, const json_t *risk)
 static void print_unrepaired(FILE *out, const json_t *unrepaired)
 {
     if (unrepaired != NULL)
-        (void)fprintf(out, "  unrepaired   %lld block%s at the end; the worst has %lld of %lld replicas intact\n",
+        (void)fprintf(out, "  unrepaired   %lld block%s at the end; the worst has %lld of %lld %s intact\n",
                       (long long)integer(unrepaired, "blocks"), integer(unrepaired, "blocks") == 1 ? "" : "s",
-                      (long long)integer(unrepaired, "intact"), (long long)integer(unrepaired, "wanted"));
+                      (long long)integer(unrepaired, "intact"), (long long)integer(unrepaired, "wanted"),
+                      text(unrepaired, "of"));
 }
 
 /* Prints how full the disks are at the end: full ones explain NO_SPACE, and blocks that lack copies. */
@@ -440,6 +476,7 @@ void sim_report_run(FILE *out, const json_t *result, const char *repeat)
     sim_report_faults(out, "  fault        ", result);
     print_random_faults(out, json_object_get(stats, "random_faults"));
     print_partial(out, json_object_get(result, "evidence"));
+    print_features(out, json_object_get(result, "features"));
     print_leaders(out, json_object_get(result, "leaders"));
     print_evictions(out, json_object_get(result, "evictions"));
     print_transfers(out, result);

@@ -1,5 +1,6 @@
 /* Makes the object of `run --json` from the result of a run. */
 #include "sim/replicas/copies.h"
+#include "sim/nemesis/features.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/operator/operator.h"
 #include "sim/report/report.h"
@@ -146,8 +147,9 @@ static json_t *leaders_json(const struct sim_run *run)
     for (size_t i = 0; i < run->terms_count; i++) {
         const struct sim_term *term = &run->terms[i];
 
-        (void)json_array_append_new(list, json_pack("{s:s, s:o, s:o}", "host", sim_host_name(term->host), "from_ms",
-                                                    milliseconds(term->from), "to_ms", milliseconds(term->to)));
+        (void)json_array_append_new(list, json_pack("{s:s, s:o, s:o, s:o}", "host", sim_host_name(term->host),
+                                                    "from_ms", milliseconds(term->from), "to_ms",
+                                                    milliseconds(term->to), "in_sync", sim_in_sync_json(run, term)));
     }
     return list;
 }
@@ -238,8 +240,9 @@ static json_t *stats_json(const struct sim_run *run)
 
     if (shortfall.blocks > 0)
         (void)json_object_set_new(stats, "unrepaired",
-                                  json_pack("{s:I, s:i, s:i}", "blocks", (json_int_t)shortfall.blocks, "intact",
-                                            (int)shortfall.intact, "wanted", (int)shortfall.wanted));
+                                  json_pack("{s:I, s:i, s:i, s:s}", "blocks", (json_int_t)shortfall.blocks, "intact",
+                                            (int)shortfall.intact, "wanted", (int)shortfall.wanted, "of",
+                                            shortfall.is_coded ? "shards" : "replicas"));
     (void)json_object_set_new(stats, "under_replicated",
                               json_pack("{s:I, s:I, s:I, s:I}", "block_ms",
                                         (json_int_t)(risk.under_ns / DFS_MILLISECONDS), "longest_ms",
@@ -296,6 +299,7 @@ json_t *sim_run_json(const struct sim_run *run)
         (void)json_object_set_new(json_object_get(result, "operations"), sim_operation_name(kind),
                                   answers_json(sim_s3_answers(run->s3, kind)));
     (void)json_object_set_new(result, "leaders", leaders_json(run));
+    (void)json_object_set_new(result, "features", sim_features_json(run));
     (void)json_object_set_new(result, "exemptions", sim_exemptions_json(run));
     (void)json_object_set_new(result, "unchecked", unchecked_json(run));
     (void)json_object_set(result, "evidence", run->evidence);

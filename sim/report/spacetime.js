@@ -172,13 +172,18 @@ function makeDiagram({ data, messages, failures, canvas, overview, tip, chose, t
 
   // Rows above the hosts ------------------------------------------------------------------------------------------------------
 
-  function copiesTone(copies, anywhere, wanted) { return anywhere === 0 ? tone('bad') : copies < wanted ? tone('warn') : copies === wanted ? tone('good') : tone('g3'); }
+  function copiesTone(copies, anywhere, wanted, coded) {
+    if (anywhere === 0) return tone('bad');
+    if (copies < wanted) return tone('warn');
+    if (coded) return tone('g2');
+    return tone(copies === wanted ? 'good' : 'g3');
+  }
 
   // Draws the samples in order. If several share a pixel, only the worst is drawn, because readers look for that one.
   function eachSample(draw) {
     const all = data.samples;
     let at = Math.max(0, firstIndex(all.length, i => all[i][0] * 1000 > from) - 1);
-    const lacks = s => { let n = s[3]; for (let k = 0; k < data.replication; k++) n += s[5 + k] * (data.replication - k); return s[3] && n; };
+    const lacks = s => { let n = s[3]; for (let k = 0; k < data.replication; k++) n += s[7 + k] * (data.replication - k); return s[3] && n; };
     while (at < all.length && all[at][0] * 1000 <= to) {
       const px = Math.round(x(all[at][0] * 1000));
       let worst = at, next = at + 1;
@@ -191,11 +196,11 @@ function makeDiagram({ data, messages, failures, canvas, overview, tip, chose, t
   function drawCopies() {
     const row = lay.of('copies');
     if (!row) return;
-    const most = Math.max(1, data.samples.reduce((n, s) => Math.max(n, s.slice(5).reduce((a, b) => a + b, 0)), 0)), tall = row.height - 6;
+    const most = Math.max(1, data.samples.reduce((n, s) => Math.max(n, s.slice(6).reduce((a, b) => a + b, 0)), 0)), tall = row.height - 6;
     eachSample((look, px, until) => {
-      const [, , lost, under, over, ...by] = look, whole = by.reduce((a, b) => a + b, 0) - under - over;
+      const [, , lost, under, over, coded, ...by] = look, whole = by.reduce((a, b) => a + b, 0) - under - over - coded;
       let bottom = row.top + row.height - 2;
-      for (const [n, colour] of [[lost, 'bad'], [under - lost, 'warn'], [whole, 'good'], [over, 'g3']]) {
+      for (const [n, colour] of [[lost, 'bad'], [under - lost, 'warn'], [whole, 'good'], [coded, 'g2'], [over, 'g3']]) {
         const h = n === 0 ? 0 : Math.max(1.5, n / most * tall); // even a single block must be visible
         pen.fillStyle = tone(colour);
         if (h > 0) pen.fillRect(px, bottom - h, until - px, h);
@@ -207,10 +212,10 @@ function makeDiagram({ data, messages, failures, canvas, overview, tip, chose, t
     const row = lay.of('block');
     if (!row) return;
     const [, , , ...changes] = data.blocks[block];
-    changes.forEach(([ms, copies, hosts, anywhere, wanted], i) => {
+    changes.forEach(([ms, copies, hosts, anywhere, wanted, coded], i) => {
       const px = Math.max(LEFT, x(ms * 1000)), until = Math.min(width - RIGHT, x(i + 1 < changes.length ? changes[i + 1][0] * 1000 : end));
       if (copies < 0 || until < px) return;
-      pen.fillStyle = copiesTone(copies, anywhere, wanted);
+      pen.fillStyle = copiesTone(copies, anywhere, wanted, coded);
       pen.fillRect(px, row.top + 2, Math.max(1, until - px), row.height - 4);
       if (until - px > 14) text(String(copies), px + 3, row.top + row.height - 4.5, tone('card'));
       pen.fillStyle = tone('accent');

@@ -78,6 +78,6 @@ void sim_audit_cause(struct sim_run *run, const struct sim_version *version, boo
         sim_host_set_add(&search.suspects, sim_host_meta(search.counts, i));
     sim_nemesis_each(run->nemesis, consider, &search);
     if (search.found.fault != NULL)
-        (void)snprintf(text, room, "fault %zu, %s at %.3f s", search.found.index,
+        (void)snprintf(text, room, "fault %zu, %s at %.3f s", sim_fault_number(run->scenario, search.found.index),
                        sim_fault_name(search.found.fault->kind), (double)search.found.at / 1e9);
 }

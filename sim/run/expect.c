@@ -95,6 +95,7 @@ void sim_expects_event(struct sim_expects *expects, enum sim_event event, struct
         case SIM_EXPECT_REPLICATED:
         case SIM_EXPECT_BALANCED:
         case SIM_EXPECT_DRAINED:
+        case SIM_EXPECT_CODED:
         case SIM_EXPECT_MIRROR_LAG:
         case SIM_EXPECT_REACHES:
         case SIM_EXPECT_VERIFIED:
@@ -335,6 +336,10 @@ static void decide(struct expect_state *state)
         if (state->at == DFS_NEVER)
             (void)snprintf(state->message, sizeof state->message, "the run ended before the drain did");
         return;
+    case SIM_EXPECT_CODED:
+        if (state->at == DFS_NEVER)
+            (void)snprintf(state->message, sizeof state->message, "the run ended before \"by\"; raise \"settle\"");
+        return;
     case SIM_EXPECT_MIRROR_LAG:
         decide_mirror_lag(state);
         return;
@@ -518,6 +523,7 @@ static void why_vacuous(struct expect_state *state, char *text, size_t room)
         else if (state->count == 0)
             (void)snprintf(text, room, "the mirror had no data to copy; check its \"directory\"");
         return;
+    case SIM_EXPECT_CODED:
     case SIM_EXPECT_REACHES:
     case SIM_EXPECT_VERIFIED:
     case SIM_EXPECT_EVICTED:
@@ -528,7 +534,7 @@ static void why_vacuous(struct expect_state *state, char *text, size_t room)
     }
 }
 
-static void add_evidence(struct expect_state *state, size_t index)
+static void add_evidence(struct expect_state *state, size_t number)
 {
     const struct sim_expect *expect = state->expect;
     struct sim_evidence evidence = {SIM_OF_EXPECTATION, sim_expect_name(expect->kind), expect->line, .asked = 1};
@@ -540,10 +546,10 @@ static void add_evidence(struct expect_state *state, size_t index)
     if (expect->kind == SIM_EXPECT_REACHES && !state->ok) {
         (void)snprintf(state->message, sizeof state->message, "the run did not reach the mark %s",
                        sim_mark_name(expect->mark));
-        sim_evidence_add(run, evidence, "expectation %zu (line %u, reaches): %s", index, expect->line, state->message);
+        sim_evidence_add(run, evidence, "expectation %zu (line %u, reaches): %s", number, expect->line, state->message);
     } else if (why[0] != '\0') {
         sim_evidence_add(run, evidence, "expectation %zu (line %u, %s) tests nothing, because it could not fail: %s",
-                         index, expect->line, evidence.name, why);
+                         number, expect->line, evidence.name, why);
     } else {
         evidence.done = 1;
         evidence.gap = state->gap;
@@ -566,15 +572,16 @@ static void decide_all(struct sim_expects *expects, bool of_audit)
             continue;
         decide(state);
         if (!state->ok && state->expect->kind != SIM_EXPECT_REACHES)
-            sim_run_verdict(expects->run, SIM_FAIL, "expectation %zu (line %u, %s): %s", i, state->expect->line,
+            sim_run_verdict(expects->run, SIM_FAIL, "expectation %zu (line %u, %s): %s", i + 1, state->expect->line,
                             sim_expect_name(state->expect->kind), state->message);
-        add_evidence(state, i);
+        add_evidence(state, i + 1);
     }
 }
 
 void sim_expects_decide(struct sim_expects *expects)
 {
     decide_all(expects, false);
+    sim_served_judge_faults(expects);
     if (expects->s3_failures > 0)
         SIM_UNCHECKED(expects->run, "s3_failures",
                       "%llu S3 requests failed that no expectation covers; add one such as "
@@ -620,6 +627,7 @@ static bool waits(const struct expect_state *state, dfs_time_ns now)
                              : state->readings_done < state->readings_count && state->clients_count > 0;
     case SIM_EXPECT_EVENT:
         return sim_expect_awaits_events(expect, events_of(state), now);
+    case SIM_EXPECT_CODED:
     case SIM_EXPECT_DRAINED:
         return state->at == DFS_NEVER;
     case SIM_EXPECT_MIRROR_LAG:
@@ -646,7 +654,8 @@ static bool at_rest(struct sim_run *run, void *listener, char *why, size_t room)
         struct expect_state *state = &expects->states[i];
 
         if (now + LOOK_NS < end && (waits(state, now) || !sim_replicated_still_holds(state, now))) {
-            (void)snprintf(why, room, "expectation %zu (%s) is still pending", i, sim_expect_name(state->expect->kind));
+            (void)snprintf(why, room, "expectation %zu (%s) is still pending", i + 1,
+                           sim_expect_name(state->expect->kind));
             return false;
         }
     }
@@ -731,6 +740,9 @@ void sim_expects_begin(struct sim_expects *expects)
             sim_balanced_look(state, run->world);
         else if (state->expect->kind == SIM_EXPECT_DRAINED)
             sim_drained_look(state, run->world);
+        else if (state->expect->kind == SIM_EXPECT_CODED)
+            sim_world_call(run->world, sim_run_world_time(run, (dfs_time_ns)state->expect->by_ns), sim_coded_look,
+                           state);
         else if (is_counted_by_world(state->expect))
             count_window(state);
         else if (state->expect->kind == SIM_EXPECT_READABLE)

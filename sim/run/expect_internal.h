@@ -69,6 +69,8 @@ struct sim_expects {
     uint64_t failures;     /* the same of other operations */
     enum sim_operation_kind failed_kind; /* the first of them */
     struct sim_shortfall shortfall;
+    const struct expect_state *untried; /* the first whose window has a fault without an attempt; NULL: none */
+    bool has_tried_fault;               /* an attempt that an expectation counts has met a fault */
 };
 
 /* Notes that a part of an expectation could not be tested, unless another part was noted before. */
@@ -79,7 +81,7 @@ struct sim_expects {
         (state)->gap = (state)->gap != NULL ? (state)->gap : (key); \
     } while (0)
 
-/* expect_replicas.c: `replicated`, `balanced` and `drained` */
+/* expect_replicas.c: `replicated`, `balanced`, `drained` and `coded` */
 void sim_replicated_begin(struct expect_state *state);
 dfs_time_ns sim_faults_known_until(const struct sim_scenario *scenario);
 void sim_replicated_decide(struct expect_state *state);
@@ -87,11 +89,14 @@ bool sim_replicated_still_holds(struct expect_state *state, dfs_time_ns now);
 void sim_balanced_look(void *arg, struct sim_world *world);
 void sim_balanced_decide(struct expect_state *state);
 void sim_drained_look(void *arg, struct sim_world *world);
+void sim_coded_look(void *arg, struct sim_world *world);
 
 /* expect_served.c: `operations` */
 void sim_served_on_asked(struct sim_expects *expects, const struct sim_operation *operation);
 void sim_served_on_answered(struct sim_expects *expects, const struct sim_operation *operation);
 void sim_served_decide(struct expect_state *state);
+/* After all are decided: the run is vacuous if they claim something about faults, but no attempt has met any. */
+void sim_served_judge_faults(struct sim_expects *expects);
 
 /* expect_readable.c */
 void sim_readable_begin(void *arg, struct sim_world *world);

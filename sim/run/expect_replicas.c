@@ -1,6 +1,7 @@
-/* The expectations that look at the disks: `replicated`, `balanced` and `drained`. */
+/* The expectations that look at the disks: `replicated`, `balanced`, `drained` and `coded`. */
 #include "sim/run/expect_internal.h"
 
+#include "sim/nemesis/features.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/nemesis/serving.h"
 #include "sim/run/drain.h"
@@ -289,4 +290,24 @@ bool sim_replicated_still_holds(struct expect_state *state, dfs_time_ns now)
         return true;
     count_replicas(state, false);
     return state->ok;
+}
+
+/* Coding ----------------------------------------------------------------------------------------------------------- */
+
+void sim_coded_look(void *arg, struct sim_world *world)
+{
+    struct expect_state *state = arg;
+    struct sim_run *run = state->expects->run;
+    const struct sim_classes classes = sim_classes_count(run, path_of(state->expect));
+
+    (void)world;
+    state->at = sim_run_time(run);
+    state->ok = classes.blocks > 0 && classes.coded == classes.blocks;
+    if (classes.blocks == 0)
+        (void)snprintf(state->message, sizeof state->message, "no block had been stored there by %.3f s",
+                       (double)state->at / 1e9);
+    else
+        (void)snprintf(state->message, sizeof state->message, "%llu of %llu blocks were coded at %.3f s%s",
+                       (unsigned long long)classes.coded, (unsigned long long)classes.blocks, (double)state->at / 1e9,
+                       state->ok ? "" : "; " SIM_CODING_NEEDS);
 }

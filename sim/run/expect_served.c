@@ -97,13 +97,26 @@ static void note_untried(void *arg, const struct sim_begun_fault *begun)
 
     while (next < state->attempts_count && state->attempts[next].to < from)
         next++;
-    if (to > from + (dfs_duration_ns)expect->longest_gap_ns &&
-        (next == state->attempts_count || state->attempts[next].from > to))
-        sim_expect_note_gap(state, "availability",
-                            "no %s was attempted during fault %zu (%s) from %.3f s to %.3f s; extend the workload, or "
-                            "narrow the expectation on line %u with \"from\" and \"to\"",
-                            sim_operation_noun((unsigned)expect->operations), begun->index,
-                            sim_fault_name(begun->fault->kind), (double)from / 1e9, (double)to / 1e9, expect->line);
+    const bool is_tried = next < state->attempts_count && state->attempts[next].from <= to;
+    const bool is_trouble = sim_fault_is_trouble(begun->fault->kind);
+
+    state->expects->has_tried_fault |= is_tried && is_trouble && to >= from;
+    if (is_tried || to <= from + (dfs_duration_ns)expect->longest_gap_ns)
+        return;
+    sim_expect_note_gap(state, "availability",
+                        "no %s was attempted during fault %zu (%s) from %.3f s to %.3f s; extend the workload, or "
+                        "narrow the expectation on line %u with \"from\" and \"to\"",
+                        sim_operation_noun((unsigned)expect->operations), sim_fault_number(run->scenario, begun->index),
+                        sim_fault_name(begun->fault->kind), (double)from / 1e9, (double)to / 1e9, expect->line);
+    if (is_trouble && expect->line > 0 && state->expects->untried == NULL)
+        state->expects->untried = state;
+}
+
+void sim_served_judge_faults(struct sim_expects *expects)
+{
+    if (expects->untried == NULL || expects->has_tried_fault || sim_scenario_is_generated(expects->run->scenario))
+        return;
+    SIM_NOTHING(expects->run, SIM_OF_EXPECTATION, "operations", "%s", expects->untried->gap_words);
 }
 
 void sim_served_decide(struct expect_state *state)
@@ -123,4 +136,6 @@ void sim_served_decide(struct expect_state *state)
                             sim_operation_noun((unsigned)expect->operations));
     if (state->ok && (expect->longest_gap_seen || expect->succeed_ppb > 0))
         sim_nemesis_each(run->nemesis, note_untried, state);
+    else /* it has failed, or it is there because operations fail */
+        state->expects->has_tried_fault |= state->service.asked > state->service.succeeded;
 }

@@ -124,6 +124,25 @@ static inline bool sim_fault_is_harmless(enum sim_fault_kind kind)
     return kind == SIM_FAULT_REPLACE_MOUNT || kind == SIM_FAULT_CLONE_MOUNT;
 }
 
+/* Whether the cluster has to withstand it. The others configure the cluster, or end another fault. */
+static inline bool sim_fault_is_trouble(enum sim_fault_kind kind)
+{
+    switch ((int)kind) {
+    case SIM_FAULT_RESTART:
+    case SIM_FAULT_UNDRAIN:
+    case SIM_FAULT_PROMOTE:
+    case SIM_FAULT_SET:
+    case SIM_FAULT_CONTROL_HOSTS:
+    case SIM_FAULT_ADD_SECRET:
+    case SIM_FAULT_REPLICATION:
+    case SIM_FAULT_QUOTA:
+    case SIM_FAULT_STORAGE:
+        return false;
+    default:
+        return true;
+    }
+}
+
 /* A set of kinds of fault: bits of enum sim_fault_kind. */
 typedef uint64_t sim_fault_kinds;
 
@@ -232,6 +251,7 @@ struct sim_repeat {
 };
 
 #define SIM_LABEL_WORDS "unset|coded|replicated|fast" /* in the order of enum dfs_label */
+const char *sim_label_name(int label);
 
 struct sim_fault {
     enum sim_fault_kind kind;

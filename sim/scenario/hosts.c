@@ -10,17 +10,10 @@ static const struct {
     const char *word;
     enum sim_host_kind kind;
 } words[] = {
-    {"auth", SIM_HOST_AUTH},
-    {"meta", SIM_HOST_META},
-    {"data", SIM_HOST_ALL_DATA},
-    {"clients", SIM_HOST_ALL_CLIENTS},
-    {"all", SIM_HOST_ALL},
-    {"rest", SIM_HOST_REST},
-    {"metadata", SIM_HOST_ALL_META},
-    {"journal", SIM_HOST_JOURNAL},
-    {"leader", SIM_HOST_LEADER},
-    {"standby", SIM_HOST_STANDBY},
-    {"gateways", SIM_HOST_ALL_GATEWAYS},
+    {"auth", SIM_HOST_AUTH},           {"meta", SIM_HOST_META},       {"data", SIM_HOST_ALL_DATA},
+    {"clients", SIM_HOST_ALL_CLIENTS}, {"all", SIM_HOST_ALL},         {"rest", SIM_HOST_REST},
+    {"metadata", SIM_HOST_ALL_META},   {"journal", SIM_HOST_JOURNAL}, {"leader", SIM_HOST_LEADER},
+    {"standby", SIM_HOST_STANDBY},     {"spare", SIM_HOST_SPARE},     {"gateways", SIM_HOST_ALL_GATEWAYS},
 };
 
 uint32_t sim_host_set_count(const struct sim_host_set *set)
@@ -88,6 +81,8 @@ bool sim_host_ref_parse(const char *text, struct sim_host_ref *ret_ref)
 
 void sim_host_ref_print(struct sim_host_ref ref, char *text)
 {
+    if (ref.kind == SIM_HOST_NOBODY)
+        ref = (struct sim_host_ref){.kind = (uint8_t)ref.index};
     if (ref.kind == SIM_HOST_AUTH && ref.index == 1) {
         (void)snprintf(text, SIM_HOST_NAME_BYTES, AUTH2);
         return;
@@ -166,6 +161,8 @@ bool sim_host_ref_is_there(struct sim_host_ref ref, struct sim_host_counts count
         return ref.index < sim_metas_count(counts);
     if (ref.kind == SIM_HOST_JOURNAL || ref.kind == SIM_HOST_STANDBY)
         return sim_metas_count(counts) > 1;
+    if (ref.kind == SIM_HOST_SPARE)
+        return sim_metas_count(counts) > 2;
     if (ref.kind == SIM_HOST_DATA)
         return ref.index < counts.data;
     if (ref.kind == SIM_HOST_CLIENT)
@@ -207,6 +204,7 @@ void sim_host_refs_expand(const struct sim_host_refs *refs, struct sim_host_coun
         case SIM_HOST_ALL_META:
         case SIM_HOST_LEADER:
         case SIM_HOST_STANDBY:
+        case SIM_HOST_SPARE:
             for (uint32_t m = 0; m < sim_metas_count(counts); m++)
                 sim_host_set_add(set, sim_host_meta(counts, m));
             break;
@@ -247,6 +245,7 @@ void sim_host_refs_expand(const struct sim_host_refs *refs, struct sim_host_coun
             }
             break;
         case SIM_HOST_REST:
+        case SIM_HOST_NOBODY:
             break;
         }
     }

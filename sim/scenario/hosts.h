@@ -1,8 +1,8 @@
 /*
  * hosts.h - names of hosts in a scenario: "auth", "auth2", "meta", "meta2", "d1", "c2", "g1", the sets "metadata", "data", "clients",
  * "gateways", "all", "zone-0", "site-0" and "rest", and lists of these. "journal" is the place of the journal that several metadata
- * servers share: links and partitions reach it, but no machine runs there. "leader" and "standby" are roles: each
- * names one metadata server, but only a running cluster knows which.
+ * servers share: links and partitions reach it, but no machine runs there. "leader", "standby" and "spare" are roles:
+ * each names one metadata server, but only a running cluster knows which.
  *
  * A reference is kept as it was written, and turned into hosts when it is used, because the number of servers may come
  * later in the file. Plain data.
@@ -32,7 +32,9 @@ enum sim_host_kind {
     SIM_HOST_LEADER,
     SIM_HOST_STANDBY,
     SIM_HOST_GATEWAY, /* index */
-    SIM_HOST_ALL_GATEWAYS
+    SIM_HOST_ALL_GATEWAYS,
+    SIM_HOST_SPARE,
+    SIM_HOST_NOBODY /* a role that no server had when it was resolved; index: the kind of that role */
 };
 
 struct sim_host_ref {
@@ -42,7 +44,7 @@ struct sim_host_ref {
 
 static inline bool sim_host_ref_is_role(struct sim_host_ref ref)
 {
-    return ref.kind == SIM_HOST_LEADER || ref.kind == SIM_HOST_STANDBY;
+    return ref.kind == SIM_HOST_LEADER || ref.kind == SIM_HOST_STANDBY || ref.kind == SIM_HOST_SPARE;
 }
 
 /* Gateways are clients of the cluster too. */

@@ -313,7 +313,8 @@ static void add_value_page(struct dfs_conf_text *text)
         {"host",
          "\"auth\", \"auth2\", \"meta\", \"meta2\", ..., \"d1\", \"d2\", ... (data servers), \"c1\", \"c2\", ... (clients), "
          "\"g1\", ... (S3 gateways)"},
-        {"role", "in faults, \"leader\" or \"standby\": the metadata server that has this role when the fault starts"},
+        {"role",
+         "in faults, \"leader\", \"standby\" (in sync) or \"spare\": the metadata server that has this role when the fault starts"},
         {"set of hosts",
          "\"data\", \"metadata\", \"clients\", \"gateways\", \"all\", \"zone-0\", \"site-0\", or a list; in a fault also \"machine:NAME\"; in a partition also \"rest\" and \"journal\""},
         {"between", "{\"between\": [\"1s\", \"5s\"]} instead of a value: each seed picks a random value in the range"},

@@ -155,6 +155,7 @@ const struct sim_example sim_examples[] = {
     {"expect", "{\"never_evicted\": \"d1\"}"},
     {"expect", "{\"replicated\": \"all\", \"by\": \"30s\"}"},
     {"expect", "{\"balanced\": 0.1, \"by\": \"50s\"}"},
+    {"expect", "{\"coded\": \"all\", \"by\": \"50s\"}"},
     {"expect", "{\"drained\": \"d2\", \"by\": \"50s\"}"},
     {"expect", "{\"mirror_lag\": \"30s\", \"from\": \"20s\"}"},
     {"expect", "{\"verified\": \"all\"}"},

@@ -593,8 +593,8 @@ static const struct dfs_conf_key rows[] = {
      .min = 1,
      .max = TIME_MAX_NS,
      .default_text = DURATION_DEFAULT,
-     .help = "The time at which the workload and all temporary faults end. If a step or fault has a later time, the "
-             "default is 10 s after that."},
+     .help = "The time at which the workload and all temporary faults end. If a step, a fault or the window of "
+             "`operations` has a later time, the default is 10 s after that."},
     {.name = "settle",
      .type = DFS_KEY_DURATION,
      .offset = AT(settle_ns),
@@ -713,6 +713,9 @@ static enum dfs_status check_pending(struct dfs_key_reader *reader, const struct
         return dfs_key_refuse(reader, pending->node,
                               "%s does not exist: the cluster has %u gateways; see the key \"s3\"", name,
                               counts.gateways);
+    if (pending->ref.kind == SIM_HOST_SPARE)
+        return dfs_key_refuse(reader, pending->node,
+                              "a spare requires at least three metadata servers; set \"metadata\" in \"cluster\"");
     if (pending->ref.kind == SIM_HOST_STANDBY)
         return dfs_key_refuse(reader, pending->node,
                               "a standby requires at least two metadata servers; set \"metadata\" in \"cluster\"");
@@ -862,6 +865,8 @@ static enum dfs_status check(struct dfs_key_reader *reader, const struct dfs_jso
     if ((reading->cluster_is_read || !has_cluster) && sim_holds_check(reader, object, scenario) != DFS_OK &&
         !dfs_key_keep(reader))
         return DFS_BAD_CONFIG;
+    if (reader->mistakes_count == 0 && sim_unused_check(reader, object, scenario) != DFS_OK)
+        return DFS_BAD_CONFIG;
     if (sim_repeat_steps(reader, object, scenario) != DFS_OK || sim_repeat_faults(reader, object, scenario) != DFS_OK)
         return DFS_BAD_CONFIG;
     for (size_t i = 0; i < reading->pending_count; i++) {
@@ -1008,13 +1013,18 @@ bool sim_scenario_has_folders(const struct sim_scenario *scenario)
     return asks_from(scenario, SIM_OP_FOLDERS) || scenario->s3.gateways > 0 || scenario->trees.runs > 0;
 }
 
+bool sim_scenario_has_programs(const struct sim_scenario *scenario)
+{
+    return asks_from(scenario, SIM_OP_PROGRAMS);
+}
+
 uint32_t sim_scenario_mounts(const struct sim_scenario *scenario)
 {
     const struct sim_cluster_words *cluster = &scenario->cluster;
 
     if (cluster->mounts > 0)
         return (uint32_t)cluster->mounts;
-    return asks_from(scenario, SIM_OP_PROGRAMS) ? (uint32_t)cluster->clients : 0;
+    return sim_scenario_has_programs(scenario) ? (uint32_t)cluster->clients : 0;
 }
 
 void sim_scenario_part_cluster(struct sim_scenario *copy)

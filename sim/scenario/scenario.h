@@ -109,6 +109,7 @@ enum sim_expect_kind {
     SIM_EXPECT_VERIFIED,
     SIM_EXPECT_MIRROR_LAG,
     SIM_EXPECT_REACHES,
+    SIM_EXPECT_CODED,
     SIM_EXPECT_COUNT
 };
 
@@ -122,7 +123,7 @@ struct sim_expect {
     int64_t to_ns;
     int64_t by_ns;
     int64_t at_ns;
-    bool all; /* REPLICATED, READABLE: all paths, not one */
+    bool all; /* REPLICATED, READABLE, CODED: all paths, not one */
     char path[DFS_PATH_BYTES_MAX + 1];
     char id[SIM_NAME_BYTES]; /* OPERATION */
     uint32_t statuses_count; /* OPERATION: any of these will do */
@@ -247,6 +248,7 @@ struct sim_cluster_words {
     bool colocated;
     bool auth_handover;
     bool replication_seen;
+    bool asks_for_stream; /* the file says so, and does not merely leave the default */
 };
 
 /* Random tree commands (sim/sync). */
@@ -314,8 +316,23 @@ void sim_scenario_close(struct sim_scenario *scenario);
 /* Does the workload ask for folders? Then the checker `tree` judges names (sim/history/history.h). */
 bool sim_scenario_has_folders(const struct sim_scenario *scenario);
 
+/* The place of a fault in the file, from 1, for messages. Its repetitions have the same number. */
+size_t sim_fault_number(const struct sim_scenario *scenario, size_t index);
+
+/* The swarm, its recordings and shrunk files may ask for things that nothing uses. */
+bool sim_scenario_is_generated(const struct sim_scenario *scenario);
+
+/* Whether a fault sets this label (enum dfs_label). */
+bool sim_scenario_sets_label(const struct sim_scenario *scenario, int label);
+
+/* Whether the scenario asks for coded blocks, by a label or among the preloaded files. */
+bool sim_scenario_asks_for_coding(const struct sim_scenario *scenario);
+
 /* Whether files may be sealed at some time. */
 bool sim_scenario_may_seal(const struct sim_scenario *scenario);
+
+/* Whether the workload has steps that need a mount. */
+bool sim_scenario_has_programs(const struct sim_scenario *scenario);
 
 /* How many clients have a mount: the first ones. */
 uint32_t sim_scenario_mounts(const struct sim_scenario *scenario);

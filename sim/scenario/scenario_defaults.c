@@ -48,6 +48,9 @@ void sim_defaults_settle(struct dfs_key_reader *reader, const struct dfs_json_no
             cluster->named |= sim_new_default_bit(i);
     }
     settle_mount(cluster, reader->doc, mount);
+    if (reading->overrides.metadata == 0) /* otherwise the command line has chosen another cluster */
+        cluster->asks_for_stream =
+            cluster->stream_pair || (cluster->stream && child(reader->doc, node, "stream") != NULL);
 }
 
 enum dfs_status sim_upgrade_check(struct dfs_key_reader *reader, const struct dfs_json_node *node,
@@ -116,17 +119,31 @@ bool sim_scenario_has_packs(const struct sim_scenario *scenario)
     return !scenario->cluster.block_files && scenario->cluster.scale == 1;
 }
 
+bool sim_scenario_sets_label(const struct sim_scenario *scenario, int label)
+{
+    for (size_t i = 0; i < scenario->faults_count; i++) {
+        if (scenario->faults[i].kind == SIM_FAULT_STORAGE && scenario->faults[i].label == label)
+            return true;
+    }
+    return false;
+}
+
+bool sim_scenario_asks_for_coding(const struct sim_scenario *scenario)
+{
+    for (size_t i = 0; i < scenario->cluster.holds.groups_count; i++) {
+        if (scenario->cluster.holds.groups[i].coded)
+            return true;
+    }
+    return sim_scenario_sets_label(scenario, DFS_LABEL_CODED);
+}
+
 bool sim_scenario_may_code(const struct sim_scenario *scenario)
 {
     for (size_t i = 0; i < scenario->faults_count; i++) {
         if (scenario->faults[i].kind == SIM_FAULT_STORAGE)
             return true;
     }
-    for (size_t i = 0; i < scenario->cluster.holds.groups_count; i++) {
-        if (scenario->cluster.holds.groups[i].coded)
-            return true;
-    }
-    return scenario->script[0] != '\0';
+    return sim_scenario_asks_for_coding(scenario) || scenario->script[0] != '\0';
 }
 
 uint32_t sim_scenario_features(const struct sim_scenario *scenario)

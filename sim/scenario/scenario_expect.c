@@ -23,6 +23,7 @@ static const char *const kind_names[SIM_EXPECT_COUNT] = {
     [SIM_EXPECT_VERIFIED] = "verified",
     [SIM_EXPECT_MIRROR_LAG] = "mirror_lag",
     [SIM_EXPECT_REACHES] = "reaches",
+    [SIM_EXPECT_CODED] = "coded",
 };
 
 const char *sim_expect_name(enum sim_expect_kind kind)
@@ -209,6 +210,9 @@ static const struct dfs_conf_key rows[] = {
     KIND(REACHES, "reaches", DFS_KEY_CUSTOM, .flags = DFS_KEY_FIXED, .offset = 0, .read = mark_read,
          .schema = "{\"type\":\"string\"}", SIM_NOT_DRAWN("random scenarios need not reach any mark"),
          .help = "The name of a mark, as listed by `dfs-sim marks`. A run that does not reach it is vacuous."),
+    KIND(CODED, "coded", DFS_KEY_CUSTOM, WHAT, SIM_NOT_DRAWN("random scenarios set no deadlines for conversions"),
+         .help = "Expects all blocks of this path, or of all files (\"all\"), to be stored as shards instead of "
+                 "replicas at the time `by`."),
     {.name = "succeed",
      .type = DFS_KEY_SHARE,
      .offset = AT(succeed_ppb),
@@ -251,7 +255,7 @@ static const struct dfs_conf_key rows[] = {
      .type = DFS_KEY_DURATION,
      .offset = AT(by_ns),
      .seen = SEEN(by_seen),
-     .help = "For `replicated`, `balanced` and `drained`: the time by which the expectation must be met."},
+     .help = "For `replicated`, `balanced`, `drained` and `coded`: the time by which the expectation must be met."},
     {.name = "at",
      .type = DFS_KEY_DURATION,
      .offset = AT(at_ns),
@@ -282,7 +286,7 @@ static const struct dfs_conf_key rows[] = {
 
 /* The keys that go with each kind. */
 #define OF(NAME) (1u << SIM_EXPECT_##NAME)
-#define DEADLINES (OF(REPLICATED) | OF(BALANCED) | OF(DRAINED))
+#define DEADLINES (OF(REPLICATED) | OF(BALANCED) | OF(DRAINED) | OF(CODED))
 static const struct {
     const char *key;
     uint32_t kinds;
@@ -425,6 +429,7 @@ static const struct dfs_key_synonym synonyms[] = {
     {"lag", "mirror_lag"},
     {"rpo", "mirror_lag"},
     {"mark", "reaches"},
+    {"converted", "coded"},
     {NULL, NULL},
 };
 const struct dfs_keytable sim_expect_table = {.name = "expectation",

@@ -977,3 +977,19 @@ const struct dfs_keytable sim_fault_table = {.name = "fault",
                                              .help = "A fault that starts at a given time or on an event.",
                                              .check = sim_fault_check,
                                              .synonyms = synonyms};
+
+const char *sim_label_name(int label)
+{
+    static const char *const names[] = {"unset", "coded", "replicated", "fast"}; /* as in SIM_LABEL_WORDS */
+
+    return names[label];
+}
+
+size_t sim_fault_number(const struct sim_scenario *scenario, size_t index)
+{
+    size_t number = 0;
+
+    for (size_t i = 0; i <= index && i < scenario->faults_count; i++)
+        number += !scenario->faults[i].is_again;
+    return number;
+}

@@ -20,9 +20,9 @@ void sim_reading_pend(struct dfs_key_reader *reader, const struct sim_pending *p
 
 static enum dfs_status refuse_host(struct dfs_key_reader *reader, const struct dfs_json_node *node)
 {
-    static const char *const names[] = {"auth",     "auth2",   "meta",    "meta2",   "d1",   "c1",
-                                        "metadata", "data",    "clients", "all",     "rest", "zone-0",
-                                        "site-0",   "journal", "leader",  "standby", "g1",   "gateways"};
+    static const char *const names[] = {"auth",   "auth2",   "meta", "meta2",    "d1",     "c1",     "metadata",
+                                        "data",   "clients", "all",  "rest",     "zone-0", "site-0", "journal",
+                                        "leader", "standby", "g1",   "gateways", "spare"};
 
     if (!json_is_string(node->value))
         return dfs_key_refuse(reader, node, "expected a host such as \"d3\" or a set such as \"data\", found %s",

@@ -35,6 +35,10 @@ void sim_implied_duration(struct sim_scenario *scenario, int64_t max_ns)
         else
             last_ns = later(last_ns, last_start(fault->at_ns, &fault->repeat) + (ends_by_count ? 0 : fault->for_ns));
     }
+    for (size_t i = 0; i < scenario->expects_count; i++) {
+        if (scenario->expects[i].kind == SIM_EXPECT_OPERATIONS && scenario->expects[i].to_seen)
+            last_ns = later(last_ns, scenario->expects[i].to_ns);
+    }
     if (last_ns > scenario->duration_ns)
         scenario->duration_ns = last_ns < max_ns - AFTERMATH_NS ? last_ns + AFTERMATH_NS : max_ns;
 }

@@ -182,6 +182,11 @@ bool sim_implied_zones(struct sim_fault *fault, struct sim_host_counts counts);
 
 enum dfs_status sim_fault_check(struct dfs_key_reader *reader, const struct dfs_json_node *object, void *base);
 
+/* scenario_unused.c. Before repetitions are expanded: refuses times after the end, and keys that can have no effect.
+ * DFS_BAD_CONFIG: the reader wants the first mistake only. */
+enum dfs_status sim_unused_check(struct dfs_key_reader *reader, const struct dfs_json_node *object,
+                                 const struct sim_scenario *scenario);
+
 /* Fills a zeroed expectation. */
 void sim_expect_defaults(struct sim_expect *expect);
 

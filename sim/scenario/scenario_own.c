@@ -160,6 +160,25 @@ static bool is_about(const struct sim_own *own, struct sim_host_counts counts, u
     return sim_host_set_has(&set, number);
 }
 
+/* Data servers that "servers_per_host" puts on one host cannot be on different machines. */
+static enum dfs_status check_machines(struct dfs_key_reader *reader, const struct dfs_json_node *list,
+                                      const struct sim_scenario *scenario)
+{
+    const struct sim_host_counts counts = sim_scenario_hosts(scenario);
+    const uint32_t per_host = (uint32_t)scenario->cluster.servers_per_host;
+
+    for (uint32_t number = 2; number < 2 + counts.data && list != NULL && per_host > 1; number++) {
+        uint32_t first;
+
+        (void)sim_host_slot(counts, per_host, number, &first);
+        if (strcmp(sim_scenario_has(scenario, first).machine, sim_scenario_has(scenario, number).machine) != 0)
+            return dfs_key_refuse(reader, list,
+                                  "\"servers_per_host\" puts d%u and d%u on one host; give both the same \"machine\"",
+                                  first - 1, number - 1);
+    }
+    return DFS_OK;
+}
+
 enum dfs_status sim_own_settle(struct dfs_key_reader *reader, const struct dfs_json_node *cluster,
                                struct sim_scenario *scenario)
 {
@@ -175,9 +194,6 @@ enum dfs_status sim_own_settle(struct dfs_key_reader *reader, const struct dfs_j
         if (own->joins_seen && own->joins_ns >= scenario->duration_ns)
             return dfs_json_refuse_key(reader->doc, dfs_json_get(reader->doc, node, "joins"), reader->error,
                                        "must be before the end of the scenario (\"duration\")");
-        if (own->machine[0] != '\0' && scenario->cluster.servers_per_host > 1)
-            return dfs_json_refuse_key(reader->doc, dfs_json_get(reader->doc, node, "machine"), reader->error,
-                                       "cannot be combined with \"servers_per_host\"; remove one of them");
         if (!own->zone_seen)
             continue;
         if (zones == NULL) {
@@ -197,7 +213,7 @@ enum dfs_status sim_own_settle(struct dfs_key_reader *reader, const struct dfs_j
             zones[sim_host_place(plain, number)] = own->zone.index;
         }
     }
-    return DFS_OK;
+    return check_machines(reader, list, scenario);
 }
 
 /* The reserve is a share of the whole disk, so space that others use costs more than its size. */

@@ -58,7 +58,7 @@ static const struct {
     const char *text;
 } definitions[] = {
     {"host_name",
-     "{\"type\":\"string\",\"pattern\":\"^(auth2?|meta[2-9]?|metadata|leader|standby|journal|data|clients|gateways|all|rest|(zone|site)-(0|[1-9][0-9]{0,3})|[dcg][1-9][0-9]{0,3})$\"}"},
+     "{\"type\":\"string\",\"pattern\":\"^(auth2?|meta[2-9]?|metadata|leader|standby|spare|journal|data|clients|gateways|all|rest|(zone|site)-(0|[1-9][0-9]{0,3})|[dcg][1-9][0-9]{0,3})$\"}"},
     {"numbered_host", "{\"type\":\"string\",\"pattern\":\"^((zone|site)-(0|[1-9][0-9]{0,3})|[dcg][1-9][0-9]{0,3})$\"}"},
     {"host", ANY_OF(REF("host_name") "," ONE_OF(REF("host_name")) "," BETWEEN(REF("numbered_host")))},
     {"hosts",

@@ -324,6 +324,7 @@ static json_t *expect_json(const struct sim_expect *expect)
     case SIM_EXPECT_NEVER_EVICTED:
         put(object, key, hosts_json(&expect->hosts));
         break;
+    case SIM_EXPECT_CODED:
     case SIM_EXPECT_REPLICATED:
         put(object, key, json_string(expect->path));
         put_duration(object, "by", expect->by_ns);

@@ -3,6 +3,7 @@
 #include "core/base/mem.h"
 #include "sim/search/output.h"
 #include "sim/job/own_seed.h"
+#include "sim/search/cpu_time.h"
 #include "sim/search/plainer.h"
 #include "sim/job/record.h"
 #include "sim/report/causes.h"
@@ -45,18 +46,12 @@ struct shrinking {
     struct sim_scenario best;
     bool record_kept;
     uint64_t events_max;
-    struct timespec begun;
+    dfs_duration_ns begun; /* sim_cpu_time */
 };
 
 static bool is_over(struct shrinking *s)
 {
-    struct timespec now;
-
-    (void)clock_gettime(CLOCK_MONOTONIC, &now);
-    const int64_t passed =
-        ((int64_t)now.tv_sec - s->begun.tv_sec) * (int64_t)DFS_SECONDS + now.tv_nsec - s->begun.tv_nsec;
-
-    s->shrink->out_of_time = s->shrink->out_of_time || passed >= (int64_t)s->shrink->time_ns;
+    s->shrink->out_of_time = s->shrink->out_of_time || sim_cpu_time() - s->begun >= s->shrink->time_ns;
     return s->shrink->out_of_time;
 }
 
@@ -540,7 +535,7 @@ enum dfs_status sim_shrink_run(struct sim_shrink *shrink, struct dfs_why *ret_wh
         return DFS_IO;
     }
     sim_scenario_init(&s.best);
-    (void)clock_gettime(CLOCK_MONOTONIC, &s.begun);
+    s.begun = sim_cpu_time();
     enum dfs_status status = record(&s, ret_why);
 
     if (status == DFS_OK)

@@ -22,7 +22,7 @@ struct sim_shrink {
     const struct sim_source *source;
     uint64_t seed;
     uint32_t workers;
-    dfs_duration_ns time_ns; /* real time, after which the smallest scenario so far is the result */
+    dfs_duration_ns time_ns; /* processor time, after which the smallest scenario so far is the result */
     const char *output;      /* a plain file, or a new one; written at the end. OUTPUT.record exists until then. */
     /* results */
     size_t faults_before, works_before;

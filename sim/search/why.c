@@ -1,5 +1,6 @@
 #include "sim/search/why.h"
 
+#include "sim/search/cpu_time.h"
 #include "core/base/assert.h"
 #include "core/base/mem.h"
 #include "sim/run/expect.h"
@@ -16,14 +17,13 @@
 #include <sys/mman.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 /* A branch may have this many times the steps of the failed run, because it may wait longer. */
 #define EVENTS_FACTOR 4
 #define EVENTS_LEAST UINT64_C(1000000)
 
-/* Real time limit for one branch. */
+/* Limit of processor time for one branch. */
 #define BRANCH_SECONDS 20
 
 /* Limit of resident memory for one branch, checked every BRANCH_CHECK_EVERY events. */
@@ -76,7 +76,7 @@ struct branch {
 struct pass {
     const struct sim_why_options *options;
     struct shared *shared;
-    uint64_t deadline_ns;   /* wall time */
+    uint64_t deadline_ns;   /* in the sim_cpu_time of the pass, which begins at 0 */
     const uint64_t *points; /* in ascending order; their branches are in shared->points */
     size_t points_count;
     size_t points_next;
@@ -95,14 +95,6 @@ struct pass {
 };
 
 static struct pass *panic_pass; /* the hook has no argument */
-
-static uint64_t wall_ns(void)
-{
-    struct timespec now;
-
-    (void)clock_gettime(CLOCK_MONOTONIC, &now);
-    return (uint64_t)now.tv_sec * DFS_SECONDS + (uint64_t)now.tv_nsec;
-}
 
 /* In a branch -------------------------------------------------------------------------------------------------------- */
 
@@ -183,7 +175,7 @@ static enum outcome killed(const struct pass *pass, int status)
 
     if (!WIFSIGNALED(status))
         return WIFEXITED(status) && WEXITSTATUS(status) == 0 ? UNKNOWN : OTHERWISE;
-    if (WTERMSIG(status) == SIGALRM || WTERMSIG(status) == SIGKILL)
+    if (WTERMSIG(status) == SIGPROF || WTERMSIG(status) == SIGKILL)
         return UNKNOWN; /* it was too slow, or the machine was short of memory */
     return failure->way == WAY_ABORTED && failure->panic[0] == '\0' && failure->signal == WTERMSIG(status) ? SAME
                                                                                                            : OTHERWISE;
@@ -206,11 +198,11 @@ static void await_one(struct pass *pass)
 
 static void show_progress(const struct pass *pass)
 {
-    const double left_s = ((double)pass->deadline_ns - (double)wall_ns()) / 1e9;
+    const double left_s = ((double)pass->deadline_ns - (double)sim_cpu_time()) / 1e9;
 
     if (!pass->options->shows_progress)
         return;
-    (void)fprintf(stderr, "\r\033[K%llu reruns, %.0f s elapsed (limit: %.0f s)",
+    (void)fprintf(stderr, "\r\033[K%llu reruns, %.0f s of CPU time (limit: %.0f s)",
                   (unsigned long long)pass->shared->branches, (double)pass->options->time_ns / 1e9 - left_s,
                   (double)pass->options->time_ns / 1e9);
     (void)fflush(stderr);
@@ -233,7 +225,7 @@ static bool branch(struct pass *pass, uint32_t suffix, uint8_t *outcome)
     }
     pass->outcome = outcome;
     pass->running_count = 0;
-    (void)alarm(BRANCH_SECONDS);
+    sim_cpu_time_limit(BRANCH_SECONDS);
     sim_run_suffix(pass->run, suffix);
     if (pass->calm)
         sim_nemesis_calm(pass->run->nemesis);
@@ -249,7 +241,7 @@ static bool branch_off(struct pass *pass, struct branched *point)
     point->before_zero = run->zero == DFS_NEVER;
     point->at = point->before_zero ? sim_world_now(run->world) : sim_run_time(run);
     for (uint32_t i = 0; i < pass->suffixes; i++) {
-        if (wall_ns() > pass->deadline_ns || pass->shared->world[0] != '\0')
+        if (sim_cpu_time() > pass->deadline_ns || pass->shared->world[0] != '\0')
             break; /* the others stay UNKNOWN */
         if (pass->running_count == SIM_WHY_JOBS)
             await_one(pass);
@@ -326,8 +318,8 @@ static bool note_expectation(struct failure *failure, const struct sim_run *run)
             continue;
         failure->way = WAY_EXPECTATION;
         failure->expectation = i;
-        (void)snprintf(failure->words, sizeof failure->words, "expectation %zu (line %u, %s): %.700s", i, expect->line,
-                       sim_expect_name(expect->kind), expectation.message);
+        (void)snprintf(failure->words, sizeof failure->words, "expectation %zu (line %u, %s): %.700s", i + 1,
+                       expect->line, sim_expect_name(expect->kind), expectation.message);
         return true;
     }
     return false;
@@ -382,10 +374,8 @@ static int pass_main(void *arg)
     struct pass *pass = arg;
     struct sim_scenario scenario;
     struct dfs_conf_error error;
-    const uint64_t now = wall_ns();
-    const uint64_t left_ns = pass->deadline_ns > now ? pass->deadline_ns - now : 0;
 
-    (void)alarm((unsigned)(left_ns / DFS_SECONDS) + 2 * BRANCH_SECONDS);
+    sim_cpu_time_limit((unsigned)(pass->deadline_ns / DFS_SECONDS) + 2 * BRANCH_SECONDS);
     panic_pass = pass;
     dfs_panic_hook = panic_note;
     if (sim_source_read(pass->options->source, pass->options->seed, &scenario, &error) != DFS_OK) {
@@ -428,16 +418,18 @@ struct why {
 
 static bool is_over(struct why *why)
 {
-    why->result->out_of_time = why->result->out_of_time || wall_ns() > why->deadline_ns;
+    why->result->out_of_time = why->result->out_of_time || sim_cpu_time() > why->deadline_ns;
     return why->result->out_of_time || why->shared->world[0] != '\0';
 }
 
 /* Runs a pass to its end. false: no process could be started. */
 static bool pass_do(struct why *why, struct pass *pass, int *ret_status)
 {
+    const dfs_duration_ns used = sim_cpu_time();
+
     pass->options = why->options;
     pass->shared = why->shared;
-    pass->deadline_ns = why->deadline_ns;
+    pass->deadline_ns = why->deadline_ns > used ? why->deadline_ns - used : 0;
     if (sim_process_call(pass_main, pass, ret_status))
         return true;
     (void)snprintf(why->shared->world, sizeof why->shared->world, "cannot start a process: %s", strerror(errno));
@@ -602,7 +594,7 @@ static enum dfs_status measure(struct why *why, struct dfs_why *ret_why)
         dfs_why_set(ret_why, "%s", shared->error);
         return DFS_BAD_CONFIG;
     }
-    if (WIFSIGNALED(status) && WTERMSIG(status) == SIGALRM) {
+    if (WIFSIGNALED(status) && WTERMSIG(status) == SIGPROF) {
         dfs_why_set(ret_why, "a single run exceeds the time limit; increase --time");
         return DFS_IO;
     }
@@ -621,7 +613,7 @@ static enum dfs_status measure(struct why *why, struct dfs_why *ret_why)
 enum dfs_status sim_why(const struct sim_why_options *options, struct sim_why_result *ret_result,
                         struct dfs_why *ret_why)
 {
-    struct why why = {.options = options, .result = ret_result, .deadline_ns = wall_ns() + options->time_ns};
+    struct why why = {.options = options, .result = ret_result, .deadline_ns = sim_cpu_time() + options->time_ns};
     enum dfs_status status;
 
     DFS_ASSERT(options->suffixes >= 1 && options->suffixes <= SIM_WHY_SUFFIXES_MAX);

@@ -31,7 +31,7 @@
 /* Branches that run at a time. Each is a copy of the whole run. */
 #define SIM_WHY_JOBS 2
 
-/* Real time limit of the whole search. */
+/* Limit of processor time for the whole search. */
 #define SIM_WHY_TIME_DEFAULT_NS (300 * DFS_SECONDS)
 
 /* Points of the first round. */
@@ -47,7 +47,7 @@ struct sim_why_options {
     const struct sim_source *source;
     uint64_t seed;
     uint32_t suffixes;       /* branches of a point, from 1 to SIM_WHY_SUFFIXES_MAX */
-    dfs_duration_ns time_ns; /* wall time, after which the best result so far is returned */
+    dfs_duration_ns time_ns; /* processor time, after which the best result so far is returned */
     bool shows_progress;     /* writes a line to standard error after each branch, for a terminal */
 };
 

@@ -759,8 +759,8 @@ static void report_skipped(const struct process *process)
                                           .gap = "calls"};
 
     sim_evidence_add(run, evidence,
-                     "%s calls of step %u (line %u) were skipped: they need a mount on c%u, or an open file",
-                     evidence.done == 0 ? "all" : "some", operation->step, line, operation->client + 1);
+                     "%s calls of the step on line %u were skipped: they need a mount on c%u, or an open file",
+                     evidence.done == 0 ? "all" : "some", line, operation->client + 1);
 }
 
 static void next_call(struct process *process)

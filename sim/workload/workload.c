@@ -967,7 +967,7 @@ static void add_step_evidence(const struct sim_workload *workload, size_t first)
         is_cut |= workload->tasks[i].work->at_ns > run->scenario->duration_ns;
     }
     evidence.gap = is_cut && evidence.done > 0 ? "workload_length" : NULL;
-    sim_evidence_add(run, evidence, "step %zu (line %u, %s of %s) %s", first, step->line, evidence.name, step->path,
+    sim_evidence_add(run, evidence, "the step on line %u (%s of %s) %s", step->line, evidence.name, step->path,
                      evidence.done > 0 ? "stopped before its \"until\"; use a longer \"duration\""
                                        : "was never issued: its client was down, or the scenario had ended");
 }

@@ -31,11 +31,9 @@ static void judge(struct sim_run *run, const struct sim_evidence *evidence, cons
 
 static json_t *evidence_json(const struct sim_evidence *evidence)
 {
-    static const char *const subjects[SIM_SUBJECT_COUNT] = {[SIM_OF_FAULT] = "fault",
-                                                            [SIM_OF_WORKLOAD] = "workload",
-                                                            [SIM_OF_EXPECTATION] = "expectation",
-                                                            [SIM_OF_AUDIT] = "audit",
-                                                            [SIM_OF_CHECK] = "check"};
+    static const char *const subjects[SIM_SUBJECT_COUNT] = {
+        [SIM_OF_FAULT] = "fault",     [SIM_OF_WORKLOAD] = "workload", [SIM_OF_EXPECTATION] = "expectation",
+        [SIM_OF_FEATURE] = "feature", [SIM_OF_AUDIT] = "audit",       [SIM_OF_CHECK] = "check"};
 
     return json_pack("{s:s, s:s, s:o, s:I, s:I, s:s?}", "of", subjects[evidence->subject], "name", evidence->name,
                      "line", evidence->line > 0 ? json_integer(evidence->line) : json_null(), "asked",

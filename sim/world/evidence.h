@@ -1,8 +1,8 @@
 /*
  * evidence.h - what a scenario has asked for, and how much of it has happened.
  *
- * Each written fault, step and expectation gives one record, and so does each check that could not be completed. One
- * rule judges them all. If nothing has happened, the run is vacuous. If a part is missing, the result lists that as
+ * Each written fault, step and expectation gives one record, and so does each unused feature and each check that could
+ * not be completed. One rule judges them all. If nothing has happened, the run is vacuous. If a part is missing, the result lists that as
  * unchecked, which the expectation `verified` forbids.
  */
 #ifndef DFS_SIM_WORLD_EVIDENCE_H
@@ -16,6 +16,7 @@ enum sim_subject {
     SIM_OF_FAULT,
     SIM_OF_WORKLOAD,
     SIM_OF_EXPECTATION,
+    SIM_OF_FEATURE,
     SIM_OF_AUDIT, /* a check without which a run proves nothing */
     SIM_OF_CHECK, /* any other: it is only unchecked, even if none of it has happened */
     SIM_SUBJECT_COUNT

@@ -23,6 +23,7 @@ struct sim_s3;
 struct sim_trees;
 struct sim_mirror;
 struct sim_nemesis;
+struct sim_features;
 struct sim_expects;
 struct sim_history;
 struct sim_copies;
@@ -119,6 +120,7 @@ struct sim_run {
     struct sim_trees *trees; /* NULL: the scenario has none, like the next */
     struct sim_mirror *mirror;
     struct sim_nemesis *nemesis;
+    struct sim_features *features; /* the listeners own it */
     struct sim_expects *expects;
     struct sim_history *history;
     struct sim_copies *copies;

@@ -351,7 +351,7 @@ static void failures_are_grouped_by_cause(void **state)
     assert_int_equal(occurrences(written("out"), "  repeat with  "), 2);
     assert_int_equal(occurrences(written("out"), "::error file="), 2);
     assert_int_equal(occurrences(written("out"), "12 seeds failed in this way."), 2);
-    assert_non_null(strstr(written("out"), "12 seeds: fail, expectation 0; reproduce with  "));
+    assert_non_null(strstr(written("out"), "12 seeds: fail, expectation 1; reproduce with  "));
     assert_int_equal(occurrences(written("report"), "<failure "), 24);
     assert_int_equal(occurrences(written("report"), "same as seed "), 2 * 22); /* as message and as text */
 
@@ -361,7 +361,7 @@ static void failures_are_grouped_by_cause(void **state)
     const json_t *cause = json_array_get(json_object_get(object, "causes"), 0);
 
     assert_int_equal(json_integer_value(json_object_get(cause, "seeds")), 1);
-    assert_string_equal(json_string_value(json_object_get(cause, "cause")), "expectation 0");
+    assert_string_equal(json_string_value(json_object_get(cause, "cause")), "expectation 1");
     assert_non_null(strstr(json_string_value(json_object_get(cause, "repeat")), "run alike.json --seed 1"));
     json_decref(object);
 }

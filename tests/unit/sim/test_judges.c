@@ -557,7 +557,7 @@ static void a_result_says_what_was_not_checked(void **state)
     shows(FINAL("", "'script':['client a; a PUT path=f data=a10; meta stop']"), SIM_PASS, "\"last_files\":\"1 ");
     shows(FINAL("", "'expect':[{'never_evicted':'c1'}],'script':['client a; a GET path=f']"), SIM_FAIL, "NOT_FOUND");
     shows(FINAL("", "'settle':'5s','expect':[{'event':'evicted','to':'1h','at_most':0}]"), SIM_PASS, "\"window\":");
-    shows(FINAL("", "'workload':[" WRITE(CALLS("write 0 8; close")) "]"), SIM_VACUOUS, "all calls of step 0");
+    shows(FINAL("", "'workload':[" WRITE(CALLS("write 0 8; close")) "]"), SIM_VACUOUS, "all calls of the step");
     shows(FINAL("", "'operator':{'snapshots':'100ms'},'workload':[],'faults':[{'at':'0s','crash':'meta','for':'5s'}]"),
           SIM_PASS, "took no snapshot");
     shows(FINAL("", "'s3':{'remove_key':'10m'}"), SIM_PASS, "no access key was removed");
@@ -571,11 +571,11 @@ static void a_loss_names_its_fault(void **state)
     FINAL("", "'workload':[" STEP( \
                   "2s", "'put':'f'") "],'faults':[{'at':'1s','slow':{'host':'d1'},'for':'2s'},{'at':'4s'," fault "}]")
     (void)state;
-    shows(AFTER("'start_on':{'host':'data','disk':'new'}"), SIM_FAIL, "\"fault 1, start_on at 4.000 s\"");
-    shows(AFTER("'crash':'data'"), SIM_FAIL, "\"fault 1, crash at 4.000 s\"");
-    shows(AFTER("'bit_rot':{'host':'data','blocks':9}"), SIM_FAIL, "\"fault 1, bit_rot at 4.000 s\"");
+    shows(AFTER("'start_on':{'host':'data','disk':'new'}"), SIM_FAIL, "\"fault 2, start_on at 4.000 s\"");
+    shows(AFTER("'crash':'data'"), SIM_FAIL, "\"fault 2, crash at 4.000 s\"");
+    shows(AFTER("'bit_rot':{'host':'data','blocks':9}"), SIM_FAIL, "\"fault 2, bit_rot at 4.000 s\"");
     shows(AFTER("'start_on':{'host':'meta','disk':'older','taken':'1s','restored':true}"), SIM_FAIL,
-          "\"fault 1, start_on at 4.000 s\"");
+          "\"fault 2, start_on at 4.000 s\"");
 #undef AFTER
 }
 

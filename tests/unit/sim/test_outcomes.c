@@ -61,8 +61,8 @@ static void a_fault_without_attempts_is_unchecked(void **state)
 #define AROUND "'workload':[" PUT ",{'at':'35s','put':'b'}],"
 #define GAP "'expect':[{'operations':'put','longest_gap':'5s'}]"
     (void)state;
-    REPORTS(AROUND "'faults':[{'at':'6s','crash':'meta','for':'20s'}]," GAP, PASS,
-            "unchecked    no put was attempted during fault 0 (crash) from 6.000 s to 26.000 s");
+    REPORTS(AROUND "'faults':[{'at':'6s','crash':'meta','for':'20s'}]," GAP, "seed 1: vacuous",
+            "unchecked    no put was attempted during fault 1 (crash) from 6.000 s to 26.000 s");
     REPORTS(AROUND "'faults':[{'at':'6s','crash':'meta'},{'at':'26s','restart':'meta'}]," GAP, "6.000 s to 26.000 s");
     REPORTS(AROUND "'faults':[{'at':'6s','crash':'meta','for':'2s'}]," GAP, PASS, "!unchecked");
     REPORTS(AROUND "'faults':[{'at':'6s','crash':'auth','for':'30s'}]," GAP, PASS, "!unchecked");

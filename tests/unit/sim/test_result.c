@@ -160,7 +160,7 @@ static void an_upgrade_needs_a_later_restart(void **state)
     (void)state;
     run(RESTART_AT("10s"), SIM_PASS);
     run(RESTART_AT("3s"), SIM_VACUOUS);
-    reports("no host was upgraded");
+    reports("was not upgraded");
     run("'description':'Shrunk from swarm: fail. Seed 1.'," RESTART_AT("3s"), SIM_PASS);
 }
 

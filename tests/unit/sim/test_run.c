@@ -200,7 +200,7 @@ static void a_mix_asks_operations_at_its_rate(void **state)
 static void a_run_that_proves_nothing_is_vacuous(void **state)
 {
     (void)state;
-    ends_with(HEAD "\"workload\":[" PUT "],\"faults\":[{\"at\":\"20s\",\"crash\":\"d1\"}]}", SIM_VACUOUS, "fault 0");
+    ends_with(HEAD "\"workload\":[" PUT "],\"faults\":[{\"at\":\"20s\",\"crash\":\"d1\"}]}", SIM_VACUOUS, "fault 1");
     ends_with(HEAD "\"workload\":[" PUT "],\"faults\":[{\"on\":{\"event\":\"evicted\"},\"pause\":\"d1\"}]}",
               SIM_VACUOUS, "never triggered");
     ends_with(HEAD "\"workload\":[" PUT
@@ -813,7 +813,7 @@ static void random_crashes_leave_enough_copies(void **state)
     ends_with(
         "{\"dfs_scenario\":1,\"duration\":\"20s\",\"cluster\":{\"data\":3,\"replication\":1},\"workload\":[{\"rate\":2}],"
         "\"faults\":[{\"random\":{\"kinds\":[\"crash\"],\"count\":5}}]}",
-        SIM_VACUOUS, "fault 0");
+        SIM_VACUOUS, "fault 1");
 }
 
 /* Only one step uses the bad token. Steps at the same time have a good one, or their own bad one. */
