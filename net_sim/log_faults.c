@@ -20,6 +20,15 @@ void sim_log_member_down(struct sim_log *log, uint32_t member, bool is_down)
     log->is_down[member] = is_down;
 }
 
+void sim_log_remove_absent(struct sim_log *log)
+{
+    log->failed_members = 0;
+    for (uint32_t i = 0; i < log->members; i++) {
+        if (log->hosts[i] != NULL && !sim_host_is_up(log->hosts[i]))
+            log->removed_in[i] = sim_host_lives(log->hosts[i]);
+    }
+}
+
 void sim_log_certificate(struct sim_log *log, uint64_t expires_s)
 {
     DFS_ASSERT(log->world->stepping == NULL);

@@ -57,6 +57,7 @@ struct sim_log {
     struct sim_host *place; /* of the first member */
     struct sim_host *places[SIM_LOG_MEMBERS_MAX];
     struct sim_host *hosts[SIM_LOG_MEMBERS_MAX]; /* as in struct sim_log_seat */
+    uint32_t removed_in[SIM_LOG_MEMBERS_MAX];    /* that life of its host; 0: never */
     uint32_t members;
     uint32_t failed_members;
     bool is_spread;

@@ -102,7 +102,9 @@ static bool has_joined(const struct sim_log *log, uint32_t member)
 {
     const struct sim_host *host = log->hosts[member];
 
-    return host == NULL || host->log != log || sim_host_lives(host) > 0;
+    if (host == NULL || (host->log != log && log->removed_in[member] == 0))
+        return true;
+    return sim_host_lives(host) > log->removed_in[member];
 }
 
 static bool member_runs(const struct sim_log *log, uint32_t member)
@@ -139,23 +141,39 @@ struct peers {
     bool suffice;
 };
 
-/* Those of its own site answer first. */
+static dfs_duration_ns round_trip_max(struct sim_host *a, struct sim_host *b)
+{
+    return sim_link_get(a, b)->latency.max + sim_link_get(b, a)->latency.max;
+}
+
+static bool is_nearer(struct sim_host *own, struct sim_host *a, struct sim_host *b)
+{
+    if (round_trip_max(own, a) != round_trip_max(own, b))
+        return round_trip_max(own, a) < round_trip_max(own, b);
+    return a->site == own->site && b->site != own->site;
+}
+
+/* The nearest ones answer first. */
 static struct peers peers_of(const struct sim_log *log, uint32_t member)
 {
     struct sim_host *own = log->places[member];
     const uint32_t needed = log->is_spread ? majority_of(log) - 1 : 0;
     struct peers peers = {.count = 0};
 
-    for (uint32_t round = 0; round < 2; round++) {
-        for (uint32_t i = 0; i < log->members && peers.count < needed; i++) {
-            struct sim_host *other = log->places[i];
-            const bool is_due = (other->site == own->site) == (round == 0);
+    for (uint32_t i = 0; i < log->members && needed > 0; i++) {
+        struct sim_host *other = log->places[i];
+        uint32_t at = peers.count;
 
-            if (is_due && i != member && member_runs(log, i) && are_in_contact(own, other))
-                peers.places[peers.count++] = other;
-        }
+        if (i == member || !member_runs(log, i) || !are_in_contact(own, other))
+            continue;
+        for (; at > 0 && is_nearer(own, other, peers.places[at - 1]); at--)
+            peers.places[at] = peers.places[at - 1];
+        peers.places[at] = other;
+        peers.count++;
     }
-    peers.suffice = peers.count == needed;
+    peers.suffice = peers.count >= needed;
+    if (peers.suffice)
+        peers.count = needed;
     return peers;
 }
 

@@ -76,6 +76,9 @@ void sim_log_majority(struct sim_log *log, bool has);
 /* Stops or restarts one member of a log that is spread. */
 void sim_log_member_down(struct sim_log *log, uint32_t member, bool is_down);
 
+/* As a recovery does: the members whose hosts are down no longer count for the majority, until those restart. */
+void sim_log_remove_absent(struct sim_log *log);
+
 /* Everything that would store something is refused with NO_SPACE. */
 void sim_log_full(struct sim_log *log, bool full);
 

@@ -123,8 +123,10 @@ void sim_injection_journal_end(struct sim_injection *injection)
         sim_log_majority(log, !is_still(injection));
     else if (injection->fault->journal == SIM_JOURNAL_FULL)
         sim_log_full(log, is_still(injection));
-    else if (injection->fault->journal == SIM_JOURNAL_RECOVERED)
+    if (injection->fault->journal == SIM_JOURNAL_RECOVERED) {
+        sim_log_remove_absent(log);
         sim_nemesis_recover(injection->plan->nemesis);
+    }
     for (uint32_t i = 0; i < injection->log_rules_count; i++) {
         const uint64_t hits = sim_log_rule_remove(log, injection->log_rules[i]);
 

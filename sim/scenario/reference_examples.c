@@ -17,7 +17,7 @@ const struct sim_example sim_examples[] = {
     {"cluster", "{\"data\": 5, \"bounds\": {\"meta_uploads\": 4}}"},
     {"cluster", "{\"data\": 5, \"metadata\": 2}"},
     {"cluster", "{\"data\": 5, \"auth\": 2}"},
-    {"cluster", "{\"data\": 5, \"hosts\": [{\"host\": \"data\", \"protocol\": 9, \"upgraded\": \"10s\"}]}"},
+    {"cluster", "{\"data\": 5, \"hosts\": [{\"host\": \"d1\", \"protocol\": 9, \"upgraded\": \"10s\"}]}"},
     {"s3", "{\"gateways\": 2, \"requests\": 100, \"size\": {\"between\": [\"0B\", \"60KB\"]}}"},
     {"trees", "{\"runs\": 20, \"commands\": \"restore\", \"interruptions\": 0.5}"},
     {"mirror", "{\"directory\": \"mix\", \"interval\": \"10s\", \"bandwidth\": \"1MB/s\"}"},

@@ -9,8 +9,18 @@
 
 #include <string.h>
 
+/* Recordings and shrunk files end their description with "Seed N." (sim/job/own_seed.h). */
 bool sim_scenario_is_generated(const struct sim_scenario *scenario)
 {
+    const char *seed = strstr(scenario->description, "Seed ");
+
+    if (seed != NULL) {
+        const char *digits = seed + strlen("Seed ");
+        const size_t count = strspn(digits, "0123456789");
+
+        if (count > 0 && strcmp(digits + count, ".") == 0)
+            return true;
+    }
     return strstr(scenario->name, "swarm-") == scenario->name ||
            strstr(scenario->description, "Shrunk from ") == scenario->description;
 }
@@ -100,6 +110,7 @@ static void review_faults(struct review *review, const struct dfs_json_node *roo
 
         within_duration(review, child(review, node, "until"), fault->repeat.until_ns);
         within_duration(review, child(review, child(review, node, "random"), "to"), fault->random.to_ns);
+        within_duration(review, child(review, node, "to"), fault->random.to_ns); /* it may also stand beside "random" */
         if (!fault->triggered && !may_end_early && fault->at_ns < scenario->duration_ns)
             within_duration(review, child(review, node, "for"), fault->at_ns + fault->for_ns);
         refuse_if(review, fault->label == DFS_LABEL_FAST && !has_fast_server(&scenario->cluster),

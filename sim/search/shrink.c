@@ -129,7 +129,10 @@ static bool is_same(const struct sim_shrink *shrink, const json_t *outcome)
 
 static bool trial_start(struct shrinking *s, struct trial *trial, const struct sim_scenario *scenario)
 {
-    char *text = sim_scenario_text(scenario);
+    struct sim_scenario candidate = *scenario;
+
+    sim_own_seed_put(&candidate, s->shrink->seed); /* so it may leave things unused, as the result may */
+    char *text = sim_scenario_text(&candidate);
 
     *trial = (struct trial){.source = {.file = "shrink", .bytes = text, .count = strlen(text)}};
     trial->job = (struct sim_job){.source = &trial->source,

@@ -48,6 +48,10 @@ static const struct context {
     {"expect", "\"balanced\"",
      "'workload':[{'from':'0s','to':'45s','rate':20,'paths':1000,'size':'2KB','mix':{'put':1}}],'expect':[%s]", NULL},
     {"expect", "\"drained\"", "'workload':[" BUSY "],'faults':[{'at':'5s','drain':'d2'}],'expect':[%s]", NULL},
+    {"expect", "\"coded\"",
+     "'cluster':{'data':6,'config':{'erasure_after':'1s'}},'workload':[" PUT "],"
+     "'faults':[{'at':'2s','storage':'coded'}],'expect':[%s]",
+     NULL},
     {"expect", "\"mirror_lag\"", "'workload':[" BUSY "],'mirror':{'interval':'10s'},'expect':[%s]", NULL},
     {"expect", "journal.trimmed", TRIMS ",'expect':[%s]", NULL},
     {"expect", "", "'workload':[" BUSY "],'faults':[{'at':'5s','crash':'d3','for':'20s'}],'expect':[%s]", NULL},
@@ -58,6 +62,7 @@ static const struct context {
     {"s3", "", "'s3':%s", NULL},
     {"trees", "", "'trees':%s", NULL},
     {"mirror", "", "'workload':[" BUSY "],'mirror':%s", NULL},
+    {"network", "between_sites", "'cluster':{'sites':2},'workload':[" PUT "," GET "],'network':%s", NULL},
     {"network", "", "'workload':[" PUT "," GET "],'network':%s", NULL},
     {"disk", "", "'workload':[" PUT "," GET "],'disk':%s", NULL},
     {"without", "", "'workload':[" PUT "," GET "],'without':%s", NULL},

@@ -394,7 +394,8 @@ static void read_row(const struct row *row, struct sim_scenario *scenario)
     char text[TEXT_BYTES];
 
     (void)snprintf(text, sizeof text,
-                   "{'dfs_scenario':1,'cluster':{'data':4,'clients':2},'workload':[%s],\n'expect':[%s]%s}",
+                   "{'dfs_scenario':1,'settle':'15m','cluster':{'data':4,'clients':2},'workload':[%s],"
+                   "\n'expect':[%s]%s}",
                    STEP("1s", "'put':'f','id':'x'"), row->expect, has_mirror ? MIRROR : "");
     read_text(text, "f", scenario);
 }
@@ -417,7 +418,8 @@ static void each_expectation_of_the_language_has_a_row(void **state)
 
             has_row |= key->group != 0 ? found == row->expect + 1 : found != NULL;
         }
-        if (!has_row && strcmp(key->name, "reaches") != 0) /* it can only be vacuous, as test_verdicts.c shows */
+        /* "reaches" can only be vacuous, as test_verdicts.c shows. "coded" needs the cluster of test_features.c. */
+        if (!has_row && strcmp(key->name, "reaches") != 0 && strcmp(key->name, "coded") != 0)
             fail_msg("no row shows that \"%s\" can fail", key->name);
         kinds += key->group != 0;
     }
@@ -556,7 +558,8 @@ static void a_result_says_what_was_not_checked(void **state)
     shows(FINAL(MANY, "'expect':[{'verified':'all'}]"), SIM_PASS, "\"files_read_back\":150");
     shows(FINAL("", "'script':['client a; a PUT path=f data=a10; meta stop']"), SIM_PASS, "\"last_files\":\"1 ");
     shows(FINAL("", "'expect':[{'never_evicted':'c1'}],'script':['client a; a GET path=f']"), SIM_FAIL, "NOT_FOUND");
-    shows(FINAL("", "'settle':'5s','expect':[{'event':'evicted','to':'1h','at_most':0}]"), SIM_PASS, "\"window\":");
+    shows(FINAL("", "'description':'Seed 1.','settle':'5s','expect':[{'event':'evicted','to':'1h','at_most':0}]"),
+          SIM_PASS, "\"window\":");
     shows(FINAL("", "'workload':[" WRITE(CALLS("write 0 8; close")) "]"), SIM_VACUOUS, "all calls of the step");
     shows(FINAL("", "'operator':{'snapshots':'100ms'},'workload':[],'faults':[{'at':'0s','crash':'meta','for':'5s'}]"),
           SIM_PASS, "took no snapshot");

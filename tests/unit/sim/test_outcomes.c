@@ -139,7 +139,7 @@ static void a_version_that_only_a_snapshot_keeps_is_audited(void **state)
     "'workload':[" PUT ",{'at':'2s','snapshot':'.snapshots/s'},{'at':'3s','remove':'d/a'},{'at':'4s','purge':'d/a'}],"
     (void)state;
     REPORTS(PURGED "'faults':[{'at':'6s','crash':'data'}]", FAIL, "kept by a snapshot", "!trash", "!fully repaired");
-    REPORTS(PURGED "'faults':[{'at':'6s','crash':'data','for':'1h'}]", PASS);
+    REPORTS(PURGED "'faults':[{'at':'6s','crash':'data','for':'34s'}]", PASS);
     REPORTS(PURGED "'faults':[{'at':'6s','crash':['d1','d2']}]", PASS);
     REPORTS(PURGED "'faults':[{'at':'6s','crash':'meta'}]", "(such as d/a) were not read back");
 }

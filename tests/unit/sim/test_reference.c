@@ -14,6 +14,20 @@
 #include <stdio.h>
 #include <string.h>
 
+/* The keys without which the example would have no effect. */
+static const char *context_of(const struct sim_example *example)
+{
+    if (strcmp(example->part, "faults") == 0)
+        return "\"cluster\": {\"metadata\": 2, \"auth\": 2}, ";
+    if (strstr(example->text, "mirror_lag") != NULL)
+        return "\"mirror\": {\"interval\": \"1s\"}, ";
+    if (strstr(example->text, "between_sites") != NULL)
+        return "\"cluster\": {\"sites\": 2}, ";
+    if (strstr(example->text, "{\"coded\": \"all\"") != NULL)
+        return "\"faults\": [{\"at\": \"1s\", \"storage\": \"coded\"}], ";
+    return "";
+}
+
 static void every_example_is_read(void **state)
 {
     (void)state;
@@ -21,14 +35,11 @@ static void every_example_is_read(void **state)
         const bool is_list = strcmp(example->part, "workload") == 0 || strcmp(example->part, "faults") == 0 ||
                              strcmp(example->part, "expect") == 0;
         const bool is_work = strcmp(example->part, "workload") == 0;
-        const char *cluster = strcmp(example->part, "faults") == 0 ? "\"cluster\": {\"metadata\": 2, \"auth\": 2}, "
-                              : strstr(example->text, "mirror_lag") != NULL ? "\"mirror\": {\"interval\": \"1s\"}, "
-                                                                            : "";
         struct dfs_conf_text text = {0};
         struct dfs_conf_error error = {.text = ""};
         struct sim_scenario scenario;
 
-        dfs_conf_text_add(&text, "{\"dfs_scenario\": 1, %s\"%s\": %s%s%s%s}", cluster, example->part,
+        dfs_conf_text_add(&text, "{\"dfs_scenario\": 1, %s\"%s\": %s%s%s%s}", context_of(example), example->part,
                           is_list ? "[" : "", example->text, is_list ? "]" : "",
                           is_work ? "" : ", \"workload\": [{\"at\": \"1s\", \"put\": \"a/one\", \"id\": \"first\"}]");
         if (sim_scenario_read(&scenario, "example", text.bytes, text.count, 1, &error) != DFS_OK)

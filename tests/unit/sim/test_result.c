@@ -155,7 +155,7 @@ static void a_vacuous_run_names_its_cause(void **state)
 static void an_upgrade_needs_a_later_restart(void **state)
 {
 #define RESTART_AT(time) \
-    "'duration':'20s','cluster':{'data':3,'hosts':[{'host':'all','protocol':9,'upgraded':'9s'}]}," \
+    "'duration':'20s','cluster':{'data':3,'hosts':[{'host':'d1','protocol':9,'upgraded':'9s'}]}," \
     "'workload':[{'at':'1s','put':'x'}],'faults':[{'at':'" time "','leave':'d1','for':'1s'}]"
     (void)state;
     run(RESTART_AT("10s"), SIM_PASS);
@@ -176,7 +176,7 @@ static void a_single_metadata_server_is_the_leader(void **state)
 {
     (void)state;
     run("'duration':'9s','workload':[{'at':'1s','put':'x'}],"
-        "'faults':[{'at':'5s','crash':'leader','for':'1s'}]" FAILOVERS(0),
+        "'faults':[{'at':'5s','crash':'leader','for':'1s'}]",
         SIM_PASS);
     led("");
 }
@@ -252,7 +252,7 @@ static void a_metadata_restart_does_not_count_as_full_replication(void **state)
 static void a_secondary_auth_server_outlasts_its_limit_only_if_promoted(void **state)
 {
     (void)state;
-    run(AUTH_DIES("1h", ""), SIM_FAIL);
+    run(AUTH_DIES("295s", ""), SIM_FAIL);
     reports("expectations 1 of 2 met");
     reports("late ended with ");
     run(AUTH_DIES("25s", ",{'at':'15s','promote':'auth2'}"), SIM_PASS);

@@ -407,7 +407,7 @@ static void faults_with_an_end_are_undone(void **state)
         HEAD
         "\"workload\":[" PUT
         "],\"faults\":[{\"at\":\"2s\",\"crash\":\"d1\",\"for\":\"1s\"},{\"at\":\"3s\",\"pause\":\"d2\","
-        "\"for\":\"1s\"},{\"at\":\"7s\",\"crash\":\"d3\",\"for\":\"60s\"},{\"at\":\"5s\",\"leave\":\"d4\",\"for\":\"2s\"}],"
+        "\"for\":\"1s\"},{\"at\":\"7s\",\"crash\":\"d3\",\"for\":\"1s\"},{\"at\":\"5s\",\"leave\":\"d4\",\"for\":\"2s\"}],"
         "\"expect\":[{\"event\":\"crashed\",\"at_least\":2,\"at_most\":2},{\"event\":\"restarted\",\"at_least\":3}]}",
         1);
     assert_int_equal(story.run->verdict, SIM_PASS);

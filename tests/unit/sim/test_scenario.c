@@ -404,7 +404,8 @@ static void expectations(void **state)
               "{\"event\":\"suspected\",\"at_least\":2},{\"lost\":{\"at_most\":4}},"
               "{\"operations\":\"abort_put\",\"succeed\":0.99,\"within\":\"1s\",\"clients\":\"all\"},"
               "{\"balanced\":0.1,\"by\":\"30s\"},{\"drained\":\"d1\",\"by\":\"30s\"},{\"verified\":\"all\"},"
-              "{\"mirror_lag\":\"9s\"},{\"reaches\":\"pack.published\"}],"
+              "{\"mirror_lag\":\"9s\"},{\"reaches\":\"pack.published\"},{\"coded\":\"x\",\"by\":\"9s\"}],"
+              "\"faults\":[{\"at\":\"1s\",\"storage\":\"coded\"}],"
               "\"mirror\":{\"interval\":\"1s\"}}",
               1, &scenario);
     assert_int_equal(scenario.expects_count, SIM_EXPECT_COUNT);

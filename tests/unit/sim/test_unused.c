@@ -82,19 +82,23 @@ static void etcd_stops_with_most_of_its_hosts(void **state)
     REPORTS(CLUSTER("'metadata':5") OUTAGE("'pause':" THREE_OF_FIVE), FAIL);
     REPORTS(CLUSTER("'metadata':5") OUTAGE("'crash':['leader','spare']"), PASS);
     REPORTS(CLUSTER("'metadata':5,'journal':{'external':true}") OUTAGE("'crash':" THREE_OF_FIVE), PASS, "external");
-    REPORTS(CLUSTER("'metadata':5,'hosts':[{'host':" THREE_OF_FIVE ",'zone':'zone-1'}]") OUTAGE("'crash':'zone-1'"),
+    REPORTS(CLUSTER("'metadata':5,'zones':2,'hosts':[{'host':'data','zone':'zone-0'},{'host':" THREE_OF_FIVE
+                    ",'zone':'zone-1'}]") OUTAGE("'crash':'zone-1'"),
             FAIL);
 }
 
 static void etcd_shares_the_network_of_its_hosts(void **state)
 {
 #define APART "'partition':[['meta'],['meta4'],['meta5'],['rest']]"
-#define CUT "'link':{'from':" THREE_OF_FIVE ",'to':'all','loss':1}"
+#define CUT \
+    WRITES "'faults':[{'at':'3s','link':{'from':['meta4','meta5'],'to':'all','loss':1},'for':'15s'}," \
+           "{'at':'5s','crash':'meta','for':'13s'}]," WITHIN("11s")
     (void)state;
     REPORTS(CLUSTER("'metadata':5") OUTAGE(APART), FAIL);
     REPORTS(CLUSTER("'metadata':5,'journal':{'external':true}") OUTAGE(APART), PASS);
     REPORTS(CLUSTER("'metadata':3") OUTAGE("'partition':[['leader'],['rest']]"), PASS);
-    REPORTS(CLUSTER("'metadata':5") OUTAGE(CUT), FAIL);
+    REPORTS(CLUSTER("'metadata':5") CUT, FAIL);
+    REPORTS(CLUSTER("'metadata':5,'journal':{'external':true}") CUT, PASS);
     REPORTS(CLUSTER("'metadata':5") OUTAGE("'link':{'from':['meta4','meta5'],'to':'all','loss':1}"), PASS);
 }
 
@@ -175,6 +179,7 @@ static void times_after_the_end_are_refused(void **state)
     refuses("'faults':[{'at':'15s','crash':'d1','for':'6s'}]", AFTER);
     refuses("'faults':[{'at':'1s','repeat':'5s','until':'1m','crash':'d1','for':'1s'}]", AFTER);
     refuses("'faults':[{'random':{'kinds':['crash'],'count':2,'to':'1m'}}]", AFTER);
+    refuses("'faults':[{'random':{'kinds':['crash'],'count':2},'to':'1m'}]", AFTER);
     refuses("'expect':[{'operations':'put','to':'10m'}]", AFTER);
     refuses("'expect':[{'event':'evicted','at_most':0,'to':'10m'}]", "the latest end of the run");
     refuses("'cluster':{'hosts':[{'host':'d1','protocol':9,'upgraded':'30s'}]}", AFTER);

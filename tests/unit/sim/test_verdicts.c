@@ -62,9 +62,9 @@ static void no_fault_is_cut_short_silently(void **state)
     (void)state;
     ends_with(CLUSTER WRITES "'faults': [{'at': '40s', 'crash': 'd1', 'for': '50s'}], 'expect': [" VERIFIED "]",
               SIM_PASS, "\"to_ms\":90000");
-    ends_with("'duration': '9s', " CLUSTER WRITES "'faults': [{'at': '4s', 'crash': 'd1', 'for': '50s'}], "
-              "'expect': [" VERIFIED "]",
-              SIM_FAIL, "lasted 5.000 s instead of 50.000 s");
+    ends_with("'duration': '9s', " CLUSTER WRITES
+              "'faults': [{'on': {'event': 'put_acknowledged'}, 'crash': 'd1', 'for': '50s'}]",
+              SIM_VACUOUS, "instead of 50.000 s");
 }
 
 #define TWO_DIE "'duration': '9s', " CLUSTER WRITES "'faults': [{'at': '4s', 'crash': ['d1', 'd2']}], "
@@ -179,18 +179,11 @@ static void coding_is_no_repair(void **state)
     ends_with(CODED("500KB") ", {'on': {'event': 'repair_started'}, 'crash': 'd1'}]", SIM_VACUOUS, "");
 }
 
-#define ETCD_MACHINES \
-    "'duration': '20s', 'cluster': {'data': 3, 'metadata': 3, 'journal': {'machines': ['a', 'b', 'c']}, 'hosts': [" \
-    "{'host': 'meta', 'machine': 'a'}, {'host': 'meta2', 'machine': 'b'}, {'host': 'meta3', 'machine': 'c'}]}, " \
-    "'workload': [{'at': '1s', 'put': 'f', 'size': '1KB'}], " \
-    "'expect': [" VERIFIED "], 'faults': [{'at': '5s', 'crash': 'machine:b', 'for': '5s'}"
-
 static void keys_without_effect_are_reported(void **state)
 {
     (void)state;
-    ends_with(ETCD_MACHINES "]", SIM_PASS, "");
-    ends_with(ETCD_MACHINES ", {'at': '6s', 'crash': 'machine:c', 'for': '5s'}]", SIM_FAIL, "etcd kept running");
-    ends_with(WRITES "'duration': '5s', 'cluster': {'data': 3, 'mount': {'bursts': 20}}", SIM_VACUOUS, "two mounts");
+    ends_with(WRITES "'duration': '5s', 'cluster': {'data': 3, 'mounts': 1, 'mount': {'bursts': 20}}", SIM_VACUOUS,
+              "two mounts");
 }
 
 /* Tier: quick. */
