@@ -344,7 +344,7 @@ static dfs_duration_ns travel(const struct sim_log_pending *pending, struct sim_
                (1 + sim_below(sim_draw(world, link->key, SIM_DRAW_LOG_RETRY, pending->number), RETRY_ROUND_TRIPS));
 }
 
-/* The same between a server and its member, in either direction. Within one host, only a fault of the link takes time. */
+/* The same between a server and its member. Within one host, only a fault of the link takes time. */
 static dfs_duration_ns travel_to_member(const struct sim_log_pending *pending, struct sim_host *from,
                                         struct sim_host *to, size_t bytes)
 {

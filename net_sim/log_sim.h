@@ -1,13 +1,15 @@
 /*
  * log_sim.h - a simulated log: the journal that several metadata servers share (core/env/log.h).
  *
- * It stands for a whole engine of several members that people trust, and is one object. An operation travels to a member,
- * is carried out there at one moment, and its answer travels back. The place of a member is a host without a machine. So
- * links and partitions between it and the servers count as between any two hosts; what ports share does not.
+ * It stands for a whole engine of several members that people trust, and is one object. An operation travels to a
+ * member, is carried out there at one moment, and its answer travels back. The place of a member is a host without a
+ * machine. So links and partitions between it and the servers count as between any two hosts; what ports share does
+ * not.
  *
  * Three members share one place, unless the log is spread. Then a member works only while it is in contact with a
- * majority, and each operation takes a round trip to that. A member may run on a host: it is down while that host is down
- * or paused. A server asks the member on its own host if that works, and otherwise another one until it does not answer.
+ * majority, and each operation takes a round trip to that. A member may run on a host: it is down while that host is
+ * down or paused. A server asks the member on its own host if that works, and otherwise another one until it does not
+ * answer.
  *
  * The log outlives the machines that use it. faults.h lists its faults.
  */

@@ -185,7 +185,7 @@ static bool expects_coding(const struct sim_scenario *scenario)
     return false;
 }
 
-/* A fault may also be meant to meet the conversion. A trigger inside the code says so, and so does a deadline for it. */
+/* A fault may be aimed at the conversion itself, by a trigger inside the code or by a deadline for the conversion. */
 static bool meets_coding(const struct sim_run *run, const struct sim_fault *fault, const struct meeting *meeting)
 {
     const enum sim_event event = fault->on.event;

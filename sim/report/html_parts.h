@@ -26,9 +26,9 @@ void sim_html_blocks_look(struct sim_html_blocks *blocks);
 
 /* Both return new references. A sample is [ms, active servers, lost blocks, under-replicated blocks, over-replicated
  * blocks, coded blocks with all shards, all coded blocks, other blocks with 0 good copies, with 1, ..., with more than
- * the scenario's replication]. A block is [path, index, generation, [ms, good copies, [their hosts], copies on any disk,
- * its replication, whether it is coded]...], with one entry for each change. The copies of a coded block are its shards,
- * of which too few count as none. -1 copies: the version is gone. */
+ * the scenario's replication]. A block is [path, index, generation, [ms, good copies, [their hosts], copies on any
+ * disk, its replication, whether it is coded]...], with one entry for each change. The copies of a coded block are its
+ * shards, of which too few count as none. -1 copies: the version is gone. */
 json_t *sim_html_blocks_samples(const struct sim_html_blocks *blocks);
 json_t *sim_html_blocks_json(const struct sim_html_blocks *blocks);
 uint64_t sim_html_blocks_more(const struct sim_html_blocks *blocks); /* blocks that were only counted */

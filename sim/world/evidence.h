@@ -2,8 +2,8 @@
  * evidence.h - what a scenario has asked for, and how much of it has happened.
  *
  * Each written fault, step and expectation gives one record, and so does each unused feature and each check that could
- * not be completed. One rule judges them all. If nothing has happened, the run is vacuous. If a part is missing, the result lists that as
- * unchecked, which the expectation `verified` forbids.
+ * not be completed. One rule judges them all. If nothing has happened, the run is vacuous. If a part is missing, the
+ * result lists that as unchecked, which the expectation `verified` forbids.
  */
 #ifndef DFS_SIM_WORLD_EVIDENCE_H
 #define DFS_SIM_WORLD_EVIDENCE_H
