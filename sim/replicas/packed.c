@@ -37,19 +37,44 @@ struct view {
     uint64_t names_stamp;
     struct container *containers;
     struct container *previous; /* during a listing: those not seen again yet */
-    struct record **live;       /* by block */
+    struct record **packed;     /* all records of packs, by block and age */
+    size_t packed_count;
+    struct record **live; /* by block */
     size_t count;
     bool has_changed; /* since `reported` */
     struct dfs_block_id *reported;
     size_t reported_count;
 };
 
+struct blocks {
+    struct dfs_block_id *at;
+    size_t count;
+};
+
 struct store {
     struct view views[2];
     uint64_t life;
-    struct dfs_block_id *damaged;
-    size_t damaged_count;
+    struct blocks damaged;
+    struct blocks doubtful;
+    bool has_failed; /* a write or sync, since the last pack was published */
 };
+
+static bool blocks_have(const struct blocks *blocks, const struct dfs_block_id *block)
+{
+    for (size_t i = 0; i < blocks->count; i++) {
+        if (data_block_compare(&blocks->at[i], block) == 0)
+            return true;
+    }
+    return false;
+}
+
+static void blocks_add(struct blocks *blocks, const struct dfs_block_id *block)
+{
+    if (blocks_have(blocks, block))
+        return;
+    blocks->at = dfs_grow_array(blocks->at, blocks->count, sizeof *blocks->at);
+    blocks->at[blocks->count++] = *block;
+}
 
 static const struct sim_file *excerpt_of(const struct view *view, struct record *record)
 {
@@ -267,28 +292,52 @@ static int compare_records(const void *a, const void *b)
     return by_block != 0 ? by_block : age_of(left) < age_of(*(struct record *const *)b) ? -1 : 1;
 }
 
-static void resolve(struct view *view)
+/* Sorts the records of the packs, or those of the logs that no pack covers. The caller frees the result. */
+static struct record **sorted_records(const struct view *view, bool of_logs, size_t *ret_count)
 {
     uint32_t covered = 0;
     size_t count = 0;
 
     for (const struct container *at = view->containers; at != NULL; at = at->next) {
         covered = at->is_stamped && at->header.covers > covered ? at->header.covers : covered;
-        count += at->count;
+        count += data_pack_is_log(at->id) == of_logs ? at->count : 0;
     }
-    view->live = dfs_realloc_array(view->live, count + 1, sizeof(struct record *));
-    count = view->count = 0;
-    for (const struct container *at = view->containers; at != NULL; at = at->next) {
-        for (size_t i = 0; i < at->count && (!data_pack_is_log(at->id) || at->header.number > covered); i++)
-            view->live[count++] = &at->records[i];
-    }
-    qsort(view->live, count, sizeof(struct record *), compare_records);
-    for (size_t i = 0; i < count; i++) {
-        const struct data_entry *entry = &view->live[i]->entry;
+    struct record **records = dfs_alloc_zero_array(count, sizeof(struct record *));
 
-        if (entry->length_bytes > 0 && (i + 1 == count || compare_key(&entry->block, &view->live[i + 1]) != 0))
-            view->live[view->count++] = view->live[i];
+    *ret_count = 0;
+    for (const struct container *at = view->containers; at != NULL; at = at->next) {
+        if (data_pack_is_log(at->id) != of_logs || (of_logs && at->header.number <= covered))
+            continue;
+        for (size_t i = 0; i < at->count; i++)
+            records[(*ret_count)++] = &at->records[i];
     }
+    qsort(records, *ret_count, sizeof(struct record *), compare_records);
+    return records;
+}
+
+/* Merges the logs into the packs, which change far less often. The newest record of a block decides. */
+static void resolve(struct view *view, bool have_packs_changed)
+{
+    size_t logged_count;
+    struct record **logged = sorted_records(view, true, &logged_count);
+
+    if (have_packs_changed) {
+        dfs_free(view->packed);
+        view->packed = sorted_records(view, false, &view->packed_count);
+    }
+    view->live = dfs_realloc_array(view->live, view->packed_count + logged_count + 1, sizeof(struct record *));
+    view->count = 0;
+    for (size_t old = 0, new = 0; old < view->packed_count || new < logged_count;) {
+        const bool is_old_next =
+            new == logged_count || (old < view->packed_count && compare_records(&view->packed[old], &logged[new]) < 0);
+        struct record *record = is_old_next ? view->packed[old++] : logged[new++];
+
+        if (view->count > 0 && compare_key(&record->entry.block, &view->live[view->count - 1]) == 0)
+            view->count--;
+        if (record->entry.length_bytes > 0)
+            view->live[view->count++] = record;
+    }
+    dfs_free(logged);
     view->has_changed = true;
 }
 
@@ -298,10 +347,12 @@ static void store_free(void *value)
 
     for (struct view *view = store->views; view < store->views + 2; view++) {
         free_containers(view, view->containers);
+        dfs_free(view->packed);
         dfs_free(view->live);
         dfs_free(view->reported);
     }
-    dfs_free(store->damaged);
+    dfs_free(store->damaged.at);
+    dfs_free(store->doubtful.at);
     dfs_free(store);
 }
 
@@ -328,17 +379,20 @@ static struct view *view_of(const struct sim_disk *disk, enum sim_view which)
     if (view == NULL || view->stamp == sim_disk_stamp(disk))
         return view;
     view->stamp = sim_disk_stamp(disk);
-    bool has_changed = view->names_stamp != sim_disk_names_stamp(disk) && list_containers(view);
+    bool have_packs_changed = view->names_stamp != sim_disk_names_stamp(disk) && list_containers(view);
+    bool has_changed = have_packs_changed;
 
     for (struct container *at = view->containers; at != NULL; at = at->next) {
         const uint64_t stamp = sim_file_stamp(at->file, which);
 
-        if (at->pages == NULL || at->stamp != stamp)
-            has_changed |= parse(view, at);
+        if ((at->pages == NULL || at->stamp != stamp) && parse(view, at)) {
+            has_changed = true;
+            have_packs_changed |= !data_pack_is_log(at->id);
+        }
         at->stamp = stamp;
     }
     if (has_changed)
-        resolve(view);
+        resolve(view, have_packs_changed);
     return view;
 }
 
@@ -443,10 +497,8 @@ bool sim_store_flip(struct sim_disk *disk, const char *name, uint64_t offset, un
     sim_excerpt_free(disk, record->excerpt);
     record->excerpt = NULL;
     sim_excerpt_note_rot(disk, excerpt_of(view, record));
-    if (data_pack_is_log(record->container->id)) {
-        store->damaged = dfs_grow_array(store->damaged, store->damaged_count, sizeof *store->damaged);
-        store->damaged[store->damaged_count++] = record->entry.block;
-    }
+    if (data_pack_is_log(record->container->id))
+        blocks_add(&store->damaged, &record->entry.block);
     return true;
 }
 
@@ -469,11 +521,38 @@ bool sim_packed_was_damaged(const struct sim_disk *disk, const struct dfs_block_
 {
     const struct store *store = store_of(disk);
 
-    for (size_t i = 0; store != NULL && i < store->damaged_count; i++) {
-        if (data_block_compare(&store->damaged[i], block) == 0)
-            return true;
+    return store != NULL && blocks_have(&store->damaged, block);
+}
+
+static int compare_blocks(const void *a, const void *b)
+{
+    return data_block_compare(a, b);
+}
+
+void sim_packed_note_done(const struct sim_disk *disk, const struct dfs_disk_done *done)
+{
+    struct store *store = store_of(disk);
+
+    if (store == NULL || !(store->has_failed || done->status == DFS_IO))
+        return;
+    const struct view *now = view_of(disk, SIM_NOW);
+    const struct view *durable = &store->views[SIM_DURABLE]; /* it has reported the state before this operation */
+
+    for (size_t i = 0; i < now->count; i++) {
+        const struct dfs_block_id *block = &now->live[i]->entry.block;
+
+        if (durable->reported_count == 0 ||
+            bsearch(block, durable->reported, durable->reported_count, sizeof *block, compare_blocks) == NULL)
+            blocks_add(&store->doubtful, block);
     }
-    return false;
+    store->has_failed = done->verb != DFS_DISK_PUBLISH || done->status != DFS_OK;
+}
+
+bool sim_packed_is_doubtful(const struct sim_disk *disk, const struct dfs_block_id *block)
+{
+    const struct store *store = store_of(disk);
+
+    return store != NULL && blocks_have(&store->doubtful, block);
 }
 
 static void report(const struct view *view, void (*each)(void *, const struct dfs_block_id *, enum sim_packed_change),

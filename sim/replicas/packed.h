@@ -27,6 +27,11 @@ void sim_packed_name(const struct sim_disk *disk, size_t index, char ret_name[DF
 /* Whether a fault has damaged the block while it was in a log, from which a start then drops it. */
 bool sim_packed_was_damaged(const struct sim_disk *disk, const struct dfs_block_id *block);
 
+/* A block is doubtful if its record was unsynced at some time between a failed write or sync and the next pack. Its
+ * server may have rejected that write. Note each completed operation before calling sim_packed_changes. */
+void sim_packed_note_done(const struct sim_disk *disk, const struct dfs_disk_done *done);
+bool sim_packed_is_doubtful(const struct sim_disk *disk, const struct dfs_block_id *block);
+
 enum sim_packed_change {
     SIM_PACKED_GONE,
     SIM_PACKED_UNSYNCED, /* it is there, but no longer on stable storage */

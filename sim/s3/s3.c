@@ -5,6 +5,7 @@
 #include "core/base/minmax.h"
 #include "sim/model/service.h"
 #include "sim/nemesis/nemesis.h"
+#include "sim/s3/judge_lifecycle.h"
 #include "sim/s3/site.h"
 #include "sim/s3/steps.h"
 #include "sim/world/exemptions.h"
@@ -281,6 +282,7 @@ struct sim_s3 *sim_s3_new(struct sim_run *run)
     s3->words = &run->scenario->s3;
     dfs_arena_init(&s3->arena, SIZE_MAX);
     sim_s3_history_init(&s3->history, run, &judges);
+    sim_s3_lifecycle_listen(&s3->history);
     run->ledger.object_bytes = object_bytes;
     run->ledger.object_arg = &s3->history;
     sim_run_listen(run, "s3", &hooks, s3);

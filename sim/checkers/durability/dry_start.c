@@ -1,24 +1,26 @@
 #include "sim/checkers/durability/dry_start.h"
 
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
 #include "core/meta/journal/journal.h"
 #include "core/meta/journal/tail.h"
 #include "core/meta/persist/boot.h"
 #include "core/meta/persist/replay.h"
+#include "sim/world/state.h"
 
 #include <stdio.h>
 #include <string.h>
 
 struct boot {
-    const struct sim_disk *disk;
-    const char *unreadable;
+    struct dfs_meta *meta;
+    const struct sim_dry_file *files;
+    size_t count;
     struct sim_dry_start *result;
     struct dfs_disk_op op; /* a start waits for one at a time */
     char name[DFS_FILE_NAME_BYTES_MAX];
     bool has_op;
     uint64_t draws;
-    struct dfs_disk_entry *entries;
-    size_t entries_count;
+    bool has_replayed;
 };
 
 const struct sim_file *sim_surviving_file(const struct sim_disk *disk, const char *name)
@@ -93,9 +95,23 @@ static void draw(void *ctx, uint32_t purpose, void *bytes, size_t count)
         ((uint8_t *)bytes)[i] = (uint8_t)sim_mix(++*draws, i);
 }
 
-static void ignore(void *ctx, const struct dfs_trace *trace)
+static void end_replay(struct boot *boot)
 {
-    (void)ctx, (void)trace;
+    boot->has_replayed = true;
+    boot->result->mark = boot->meta->mark;
+    if (boot->result->is_consistent && meta_replay_end(boot->meta))
+        sim_digests_of(boot->meta, &boot->result->digests);
+}
+
+/* A server with a local journal enters this phase just before the records of its new epoch change the state. */
+static void on_trace(void *ctx, const struct dfs_trace *trace)
+{
+    struct boot *boot = ctx;
+
+    if (trace->kind != DFS_TRACE_STATE || trace->text3 != meta_phase_gate.names[META_OPENING])
+        return;
+    boot->result->batch = boot->meta->recovered & META_BATCH_MASK;
+    end_replay(boot);
 }
 
 static void on_mirror_read(struct dfs_meta *meta, uint64_t next, uint64_t needed, uint64_t bytes)
@@ -110,55 +126,59 @@ static void on_mirror_read(struct dfs_meta *meta, uint64_t next, uint64_t needed
         next++;
 }
 
-static bool add_entry(void *arg, const char *name, const struct sim_file *file)
+static void complete_read(const struct boot *boot, struct dfs_disk_done *done)
 {
-    struct boot *boot = arg;
+    const struct sim_dry_file *file = boot->files;
 
-    if (sim_surviving_file(boot->disk, name) == NULL)
-        return true;
-    boot->entries = dfs_grow_array(boot->entries, boot->entries_count, sizeof *boot->entries);
-    boot->entries[boot->entries_count++] =
-        (struct dfs_disk_entry){.name = name, .bytes = sim_file_bytes(file, SIM_DURABLE)};
-    return true;
+    while (strcmp(file->name, boot->name) != 0)
+        file++;
+    const uint64_t offset = dfs_min(boot->op.offset, file->bytes);
+    const size_t count = (size_t)dfs_min(boot->op.length, file->bytes - offset);
+
+    if (file->file != NULL) {
+        done->count = sim_file_read(file->file, SIM_DURABLE, offset, boot->op.buf->bytes, count);
+    } else if (file->memory != NULL) {
+        memcpy(boot->op.buf->bytes, file->memory + offset, count);
+        done->count = count;
+    } else {
+        done->status = DFS_IO;
+    }
 }
 
-static void complete(struct boot *boot, struct dfs_meta *meta)
+static void complete(struct boot *boot)
 {
     struct dfs_disk_done done = {.verb = boot->op.verb, .token = boot->op.token};
+    struct dfs_disk_entry *entries = NULL;
 
     boot->has_op = false;
+    if (done.verb == DFS_DISK_READ)
+        complete_read(boot, &done);
     if (done.verb == DFS_DISK_LIST) {
-        sim_disk_each(boot->disk, SIM_DURABLE, add_entry, boot);
-        done.entries = boot->entries;
-        done.count = boot->entries_count;
-    } else if (done.verb == DFS_DISK_READ && boot->unreadable != NULL && strcmp(boot->name, boot->unreadable) == 0) {
-        done.status = DFS_IO;
-    } else if (done.verb == DFS_DISK_READ) {
-        done.count = sim_file_read(sim_surviving_file(boot->disk, boot->name), SIM_DURABLE, boot->op.offset,
-                                   boot->op.buf->bytes, (size_t)boot->op.length);
+        done.entries = entries = dfs_alloc_zero_array(boot->count, sizeof *entries);
+        for (; done.count < boot->count; done.count++)
+            entries[done.count] =
+                (struct dfs_disk_entry){.name = boot->files[done.count].name, .bytes = boot->files[done.count].bytes};
     }
-    meta_boot_on_disk(meta, &done);
+    meta_boot_on_disk(boot->meta, &done);
+    dfs_free(entries);
 }
 
 /* The start ------------------------------------------------------------------------------------------------------- */
 
-void sim_dry_start(const struct dfs_meta *live, const struct sim_disk *disk, const char *unreadable,
-                   struct sim_dry_start *ret_start)
+void sim_dry_start_from(const struct dfs_meta *live, const struct sim_dry_file *files, size_t count, bool is_shared,
+                        struct sim_dry_start *ret_start)
 {
     static const struct dfs_disk_ops disk_ops = {.submit = submit};
     static const struct dfs_rng_ops rng_ops = {.random = draw};
-    static const struct dfs_trace_ops trace_ops = {.trace = ignore};
+    static const struct dfs_trace_ops trace_ops = {.trace = on_trace};
     static const struct dfs_log_ops no_log = {.submit = NULL}; /* a start reads its own disk first */
-    struct boot boot = {.disk = disk, .unreadable = unreadable, .result = ret_start};
-    const struct dfs_env env = {.ctx = &boot,
-                                .disk = &disk_ops,
-                                .rng = &rng_ops,
-                                .trace = &trace_ops,
-                                .log = live->env.log != NULL ? &no_log : NULL};
+    struct boot boot = {.files = files, .count = count, .result = ret_start};
+    const struct dfs_env env = {
+        .ctx = &boot, .disk = &disk_ops, .rng = &rng_ops, .trace = &trace_ops, .log = is_shared ? &no_log : NULL};
     struct dfs_meta_config config = live->config;
 
     config.observer = NULL;
-    struct dfs_meta *meta = dfs_meta_new(&config, &env);
+    struct dfs_meta *meta = boot.meta = dfs_meta_new(&config, &env);
     struct meta_reports reports = *meta->reports;
 
     *ret_start = (struct sim_dry_start){.is_consistent = true};
@@ -166,13 +186,60 @@ void sim_dry_start(const struct dfs_meta *live, const struct sim_disk *disk, con
     meta->reports = &reports;
     meta->wall = live->wall;
     for (meta_boot_start(meta); boot.has_op && meta->phase == META_BOOTING;)
-        complete(&boot, meta);
-    if (meta->phase == META_OPENING)
-        ret_start->batch = meta->recovered & META_BATCH_MASK;
-    if (meta->phase != META_FAILED && ret_start->is_consistent && meta_replay_end(meta))
-        ret_start->digests = sim_digests_of(meta);
-    if (meta->phase == META_FAILED)
+        complete(&boot);
+    if (meta->phase != META_FAILED && !boot.has_replayed)
+        end_replay(&boot);
+    if (meta->failure != DFS_OK)
         (void)snprintf(ret_start->failure, sizeof ret_start->failure, "%s", meta->failure_words);
     dfs_meta_free(meta);
-    dfs_free(boot.entries);
+}
+
+struct listing {
+    const struct sim_disk *disk;
+    const char *unreadable;
+    struct sim_dry_file *files;
+    size_t count;
+};
+
+static bool add_survivor(void *arg, const char *name, const struct sim_file *file)
+{
+    struct listing *listing = arg;
+    const bool is_readable = listing->unreadable == NULL || strcmp(name, listing->unreadable) != 0;
+
+    if (sim_surviving_file(listing->disk, name) == NULL)
+        return true;
+    listing->files = dfs_grow_array(listing->files, listing->count, sizeof *listing->files);
+    listing->files[listing->count++] = (struct sim_dry_file){
+        .name = name, .bytes = sim_file_bytes(file, SIM_DURABLE), .file = is_readable ? file : NULL};
+    return true;
+}
+
+void sim_dry_start(const struct dfs_meta *live, const struct sim_disk *disk, const char *unreadable,
+                   struct sim_dry_start *ret_start)
+{
+    struct listing listing = {.disk = disk, .unreadable = unreadable};
+
+    sim_disk_each(disk, SIM_DURABLE, add_survivor, &listing);
+    sim_dry_start_from(live, listing.files, listing.count, live->env.log != NULL, ret_start);
+    dfs_free(listing.files);
+}
+
+bool sim_dry_start_is_level_with(const struct sim_dry_start *start, const struct dfs_meta *live)
+{
+    const bool is_at_boundary =
+        (live->phase == META_SERVING || live->phase == META_FOLLOWING) && live->journal->open_records == 0;
+
+    return is_at_boundary && meta_journal_newest(live->journal) == start->batch && live->mark == start->mark;
+}
+
+bool sim_dry_start_reaches(struct sim_run *run, struct sim_host *host, const struct sim_dry_start *start,
+                           uint64_t promised, const char *circumstances)
+{
+    if (start->failure[0] != '\0')
+        sim_run_violation(run, "power_cut", host, "%s, the server would not start: %s", circumstances, start->failure);
+    else if (start->batch < promised)
+        sim_run_violation(run, "power_cut", host,
+                          "%s, the server's journal would end with batch %llu, although batch %llu was synced",
+                          circumstances, (unsigned long long)start->batch, (unsigned long long)promised);
+    return start->failure[0] == '\0' && start->batch >= promised;
 }

@@ -3,7 +3,7 @@
  *
  * - Each batch that the server counts as synced, and so may acknowledge, is on stable storage under a durable name.
  * - After a start and after a cleanup, a start from that disk would succeed, and have all those batches.
- * - After a cleanup, that also holds if the newest checkpoint is unreadable, and both starts give the same state.
+ * - After a cleanup, that also holds if the newest checkpoint is unreadable, and both starts give the server's state.
  *
  * Cleanups resemble each other, so those of a process are judged at growing intervals: 1, 2, 3, 4, 8, 16, and so on.
  *
@@ -94,27 +94,23 @@ static void before_step(struct sim_run *run, void *arg, struct sim_host *host, c
 
 /* Starts ----------------------------------------------------------------------------------------------------------- */
 
-/* false: a violation was reported. */
-static bool check_start(struct sim_run *run, struct sim_host *host, const struct sim_dry_start *start,
-                        uint64_t promised, const char *circumstances)
-{
-    if (start->failure[0] != '\0')
-        sim_run_violation(run, "power_cut", host, "after a power failure%s, the server would not start: %s",
-                          circumstances, start->failure);
-    else if (start->batch < promised)
-        sim_run_violation(run, "power_cut", host,
-                          "after a power failure%s, the server's journal would end with batch %llu, although batch "
-                          "%llu was synced",
-                          circumstances, (unsigned long long)start->batch, (unsigned long long)promised);
-    return start->failure[0] == '\0' && start->batch >= promised;
-}
-
 /* The batch that a start must reach if it begins with batch `first`. */
 static uint64_t promised_from(const struct server *server, const struct dfs_meta *meta, uint64_t first)
 {
     const bool has_gap = server->gapless_from == 0 || server->gapless_from > first;
 
     return meta_journal_is_shared(meta->journal) && has_gap ? 0 : durable_batch(meta);
+}
+
+static void compare(struct sim_run *run, struct sim_host *host, const struct sim_digests *restarted,
+                    const struct sim_digests *other, const char *other_words)
+{
+    const struct sim_difference difference = sim_digests_difference(restarted, other, SIM_SAME_BATCH);
+
+    if (difference.record != NULL)
+        sim_run_violation(run, "power_cut", host,
+                          "a start from the newest checkpoint would differ from %s in the field %s of %s", other_words,
+                          difference.field, difference.record);
 }
 
 static void check_cleanup(struct sim_run *run, const struct server *server, struct sim_host *host)
@@ -129,17 +125,21 @@ static void check_cleanup(struct sim_run *run, const struct server *server, stru
     meta_checkpoint_name(checkpoint->newest, newest);
     sim_dry_start(meta, disk, NULL, &usual);
     sim_dry_start(meta, disk, newest, &fallback);
-    if (!check_start(run, host, &usual, promised_from(server, meta, checkpoint->newest_batch), "") ||
-        !check_start(run, host, &fallback,
-                     promised_from(server, meta, dfs_max(checkpoint->older_batch, META_SHARED_FIRST)),
-                     " that also corrupts the newest checkpoint"))
+    if (!sim_dry_start_reaches(run, host, &usual, promised_from(server, meta, checkpoint->newest_batch),
+                               "after a power failure") ||
+        !sim_dry_start_reaches(run, host, &fallback,
+                               promised_from(server, meta, dfs_max(checkpoint->older_batch, META_SHARED_FIRST)),
+                               "after a power failure that also corrupts the newest checkpoint") ||
+        !usual.is_consistent)
         return;
-    const bool are_comparable = usual.batch == fallback.batch && usual.is_consistent && fallback.is_consistent;
-    const char *part = are_comparable ? sim_digests_difference(&usual.digests, &fallback.digests) : NULL;
+    if (fallback.is_consistent && fallback.batch == usual.batch)
+        compare(run, host, &usual.digests, &fallback.digests, "a replay of the journal");
+    if (sim_dry_start_is_level_with(&usual, meta)) {
+        struct sim_digests live;
 
-    if (part != NULL)
-        sim_run_violation(run, "power_cut", host, "a start from %s would have other %s than a replay of the journal",
-                          newest, part);
+        sim_digests_of(meta, &live);
+        compare(run, host, &usual.digests, &live, "the running server");
+    }
 }
 
 static void check_first_sync(struct sim_run *run, struct sim_host *host)
@@ -148,7 +148,7 @@ static void check_first_sync(struct sim_run *run, struct sim_host *host)
     struct sim_dry_start start;
 
     sim_dry_start(meta, sim_host_disk(host), NULL, &start);
-    (void)check_start(run, host, &start, durable_batch(meta), "");
+    (void)sim_dry_start_reaches(run, host, &start, durable_batch(meta), "after a power failure");
 }
 
 /* Hooks ------------------------------------------------------------------------------------------------------------ */

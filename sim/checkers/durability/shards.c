@@ -219,6 +219,20 @@ static void survey_block(void *arg, const struct sim_version *version, const str
                           block->id.index, version->path, copies->good, copies->shards);
 }
 
+/* The leader's word that conversions are held up counts only if a fault or a filling disk can be the cause. */
+static bool may_have_obstacle(const struct sim_run *run)
+{
+    const dfs_duration_ns ever = sim_world_now(run->world);
+
+    for (uint32_t data = 0; data < run->cluster->options.data; data++) {
+        const struct sim_disk_usage usage = sim_disk_usage(run->cluster->data[data].disk);
+
+        if (sim_nemesis_touches(run->nemesis, 2 + data, ever) || usage.used_bytes > usage.capacity_bytes / 2)
+            return true;
+    }
+    return sim_nemesis_touches_metadata(run->nemesis, ever);
+}
+
 static void end(struct sim_run *run, void *arg, bool settled)
 {
     struct survey survey = {.run = run, .meta = sim_cluster_meta(run->cluster)};
@@ -229,9 +243,10 @@ static void end(struct sim_run *run, void *arg, bool settled)
         return;
     const uint32_t active = sim_copies_active(run, &survey.active);
 
-    survey.is_calm = active == run->cluster->options.data && are_all_fit(survey.meta) &&
-                     meta_conversions_obstacle(survey.meta) == NULL && !meta_conversions_are_busy(survey.meta) &&
-                     survey.meta->removals->count == 0;
+    const bool claims_obstacle = !are_all_fit(survey.meta) || meta_conversions_obstacle(survey.meta) != NULL ||
+                                 meta_conversions_are_busy(survey.meta) || survey.meta->removals->count > 0;
+
+    survey.is_calm = active == run->cluster->options.data && !(claims_obstacle && may_have_obstacle(run));
     if (active == survey.meta->nodes->states[DFS_NODE_ACTIVE])
         (void)sim_copies_each(run, survey_block, &survey);
 }
