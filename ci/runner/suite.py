@@ -366,6 +366,7 @@ def simulator(base: str) -> list[Test]:
                  stage("exemptions", 6),
                  stage("outputs", 30),
                  stage("perfetto", 3),
+                 Test("sim/stores", f"tests/golden/simulated_stores.py {SIM}", RELEASE, 12),
                  Test("sim/risk", f"tests/risk/run.py {SIM}", RELEASE, 10),
                  Test("mutants-few", "tests/mutants/run --without swarm explore unit exec --most 5", RELEASE, 20)),
         *in_tier("soak", "sim",

@@ -352,6 +352,12 @@ void sim_history_invalidate(struct sim_history *history)
                   "the script has changed records of the journal, so later replies were not compared with the model");
 }
 
+void sim_history_begin_unknown(struct sim_history *history)
+{
+    history->has_failed = true;
+    SIM_UNCHECKED(history->run, "history", "the run began on a store, so replies were not compared with the model");
+}
+
 bool sim_history_is_valid(const struct sim_history *history)
 {
     return !history->has_failed;

@@ -59,6 +59,7 @@ void sim_history_preload(struct sim_history *history, const char *path, const st
 
 /* A script has forged records of the journal, so nothing can be compared with the history from now on. */
 void sim_history_invalidate(struct sim_history *history);
+void sim_history_begin_unknown(struct sim_history *history);  /* the same for a journal that no model has seen */
 bool sim_history_is_valid(const struct sim_history *history); /* false after a violation too */
 
 /* The changes that the newest leader has, oldest first, and their result. Valid until the world continues. */

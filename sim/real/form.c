@@ -260,8 +260,9 @@ enum dfs_status sim_real_form(const struct sim_scenario *scenario, struct dfs_wh
         dfs_why_set(ret_why, "--real does not support the key \"one_address\"");
         return DFS_BAD_CONFIG;
     }
-    if (scenario->cluster.holds.groups_count > 0) {
-        dfs_why_set(ret_why, "--real does not support \"groups\" in \"holds\"; use \"files\" and \"file\"");
+    if (scenario->cluster.holds.groups_count > 0 || scenario->cluster.holds.store[0] != '\0') {
+        dfs_why_set(ret_why,
+                    "--real does not support \"groups\" or \"store\" in \"holds\"; use \"files\" and \"file\"");
         return DFS_BAD_CONFIG;
     }
     const struct sim_holds_plan held = sim_holds_plan(scenario, 0);

@@ -10,6 +10,7 @@
 #include "core/wire/grant.h"
 #include "sim/history/history.h"
 #include "sim/replicas/copies.h"
+#include "sim/run/held_store.h"
 #include "sim/world/block_image.h"
 #include "sim/model/content.h"
 #include "sim/world/journal_image.h"
@@ -476,6 +477,8 @@ bool sim_holds_build(struct sim_run *run)
     uint64_t files = 0;
     bool fits = true;
 
+    if (run->scenario->cluster.holds.store[0] != '\0')
+        return sim_held_store_load(run);
     if (plans == 0) {
         /* A server of the previous release creates such a journal itself. */
         if (run->cluster->options.is_migrated && run->cluster->meta.has.protocol == 0)

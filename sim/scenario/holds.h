@@ -15,6 +15,8 @@ struct sim_holds_group {
     bool coded;
 };
 
+#define SIM_HOLDS_PATH_BYTES 1024
+
 /* Files that are there at time 0 (run/holds.h). */
 struct sim_holds_words {
     int64_t data_bytes; /* 0: `full` says it */
@@ -24,6 +26,11 @@ struct sim_holds_words {
     int64_t block_bytes;                                 /* 0: as the cluster cuts files */
     struct sim_holds_group groups[SIM_HOLDS_GROUPS_MAX]; /* instead of all the above */
     size_t groups_count;
+
+    /* Instead of all the above: the disks of a real cluster (held_store.h). */
+    char store[SIM_HOLDS_PATH_BYTES]; /* "": none */
+    char manifest[SIM_HOLDS_PATH_BYTES];
+    int64_t crashes;
 };
 
 #endif

@@ -5,6 +5,7 @@
 #include "core/base/list.h"
 #include "core/wire/grant.h"
 #include "net_sim/prf.h"
+#include "sim/scenario/held_store.h"
 
 #define AT(member) offsetof(struct sim_holds_words, member)
 
@@ -86,6 +87,32 @@ static const struct dfs_conf_key holds_rows[] = {
      .grow = grow_group,
      SIM_NOT_DRAWN("it describes a real cluster"),
      .help = "Files of several sizes or replications; an alternative to all other keys."},
+    {.name = "store",
+     .type = DFS_KEY_TEXT,
+     .flags = DFS_KEY_FIXED,
+     .offset = AT(store),
+     .min = 1,
+     .size = SIM_HOLDS_PATH_BYTES,
+     SIM_NOT_DRAWN("it names a real directory"),
+     .help = "The directory of a stopped `dfs local up` cluster with one metadata server, of this or an earlier "
+             "release. The run begins on copies of its disks. It requires `manifest`, and excludes the keys above."},
+    {.name = "manifest",
+     .type = DFS_KEY_TEXT,
+     .flags = DFS_KEY_FIXED,
+     .offset = AT(manifest),
+     .min = 1,
+     .size = SIM_HOLDS_PATH_BYTES,
+     SIM_NOT_DRAWN("it names a real file"),
+     .help = "A JSON file that lists the files of `store` as objects with `path`, `sha256` and optionally `version`. "
+             "All are read back and compared at the end."},
+    {.name = "crashes",
+     .type = DFS_KEY_COUNT,
+     .offset = AT(crashes),
+     .max = 100,
+     .default_text = "3",
+     SIM_NOT_DRAWN("it belongs to `store`"),
+     .help = "The most crashes and power failures that interrupt the first start of each metadata or data server on "
+             "`store`. The seed chooses their moments."},
 };
 
 static const struct dfs_key_synonym holds_synonyms[] = {
@@ -227,6 +254,53 @@ static enum dfs_status refuse_copies(struct dfs_key_reader *reader, const struct
                           (unsigned long long)copies, HOLDS_COPIES_MAX, size.text, size.text, (long long)scale);
 }
 
+/* The key with which the scenario would use the files of the store, or need a model of them; NULL: none. */
+static const char *key_against_store(struct dfs_key_reader *reader, const struct dfs_json_node *object)
+{
+    static const char *const keys[] = {"operator", "script", "s3", "trees", "mirror"};
+
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
+        if (dfs_json_get(reader->doc, object, keys[i]) != NULL)
+            return keys[i];
+    }
+    return NULL;
+}
+
+static enum dfs_status check_store(struct dfs_key_reader *reader, const struct dfs_json_node *object,
+                                   const struct dfs_json_node *node, const struct sim_scenario *scenario)
+{
+    const struct sim_cluster_words *cluster = &scenario->cluster;
+    const size_t own_keys = dfs_json_get(reader->doc, node, "crashes") != NULL ? 3 : 2;
+    const char *other_key = key_against_store(reader, object);
+    struct sim_held_store store;
+    struct dfs_why why;
+
+    if (cluster->holds.store[0] == '\0' || cluster->holds.manifest[0] == '\0' ||
+        json_object_size(node->value) > own_keys)
+        return dfs_key_refuse(reader, node,
+                              "a store requires \"store\" and \"manifest\", and allows only \"crashes\" beside them");
+    if (other_key != NULL)
+        return dfs_key_refuse(reader, node, "\"store\" cannot be combined with \"%s\"; remove one of them", other_key);
+    const bool is_read = sim_held_store_read(&cluster->holds, &store, &why);
+    const uint32_t data = sim_held_store_count(&store, DFS_ROLE_DATA);
+    const bool is_single =
+        sim_held_store_count(&store, DFS_ROLE_META) == 1 && sim_held_store_count(&store, DFS_ROLE_AUTH) == 1;
+
+    sim_held_store_close(&store);
+    if (!is_read)
+        return dfs_key_refuse(reader, node, "%s", why.text);
+    if (!is_single)
+        return dfs_key_refuse(
+            reader, node,
+            "a journal in etcd cannot be loaded; use a store with one metadata server and one auth server");
+    if (cluster->data != data || cluster->metadata > 1 || cluster->auth > 1 || cluster->scale > 1)
+        return dfs_key_refuse(
+            reader, node,
+            "the cluster must be like the store; set \"data\": %u, and remove \"metadata\", \"auth\" and \"scale\"",
+            data);
+    return DFS_OK;
+}
+
 enum dfs_status sim_holds_check(struct dfs_key_reader *reader, const struct dfs_json_node *object,
                                 const struct sim_scenario *scenario)
 {
@@ -241,6 +315,8 @@ enum dfs_status sim_holds_check(struct dfs_key_reader *reader, const struct dfs_
 
     if (node == NULL)
         return DFS_OK;
+    if (holds->store[0] != '\0' || holds->manifest[0] != '\0' || dfs_json_get(reader->doc, node, "crashes") != NULL)
+        return check_store(reader, object, node, scenario);
     if ((holds->data_bytes > 0) + (holds->full_ppb > 0) + (holds->files > 0) + (holds->groups_count > 0) != 1)
         return dfs_key_refuse(reader, node,
                               "requires one of \"data\" (such as \"10TB\"), \"full\" (such as 0.85) or \"files\" "

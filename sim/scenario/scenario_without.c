@@ -1,6 +1,8 @@
 /* "without": checkers that are off in this scenario, each with its reason. */
-#include "core/base/assert.h"
 #include "sim/scenario/scenario_internal.h"
+
+#include "core/base/assert.h"
+#include "core/conf/words.h"
 
 #include <string.h>
 
@@ -27,7 +29,12 @@ const char *sim_scenario_without(const struct sim_scenario *scenario, const char
     DFS_ASSERT(scenario != NULL);
     const char *reason = row != NULL ? (const char *)&scenario->without + row->offset : "";
 
-    return reason[0] != '\0' ? reason : NULL;
+    if (reason[0] != '\0')
+        return reason;
+    if (scenario->cluster.holds.store[0] != '\0' &&
+        dfs_words_find("cluster_settings|orphans|sealed|snapshots", checker) >= 0)
+        return "its model lacks what the store already contains";
+    return NULL;
 }
 
 json_t *sim_scenario_without_json(const struct sim_scenario *scenario)

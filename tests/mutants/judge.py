@@ -29,7 +29,7 @@ class Outcome(NamedTuple):
 
 def is_swept(mutant: Mutant) -> bool:
     how = mutant.run.split()[0]
-    return mutant.caught_by != "trace_hash" and how not in ("unit", "twice", "perturbed", "explore", "exec")
+    return mutant.caught_by != "trace_hash" and how not in ("unit", "twice", "perturbed", "explore", "exec", "store")
 
 
 def call(*command: str) -> tuple[int, str]:
@@ -150,6 +150,10 @@ def judge(mutant: Mutant, program: str, plain_sim: str, also_swarm: bool, budget
     if how == "perturbed":
         code = call(os.path.join(ROOT, "tests", "perturbed"), program, program, rest)[0]
         return Outcome(code == 5, "1", "nondeterministic" if code == 5 else f"exit {code}")
+    if how == "store":
+        script = os.path.join(ROOT, "tests", "golden", "simulated_stores.py")
+        names = set(re.findall(r"violation +(\w+),", call(script, program, f"1..{mutant.seeds}", rest)[1]))
+        return Outcome(mutant.caught_by in names, "-", " ".join(sorted(names)) or "survived")
     if how == "exec":
         with tempfile.TemporaryDirectory() as folder:
             found = results(program, "exec", "--recordings", folder, *rest.split())
