@@ -326,6 +326,7 @@ static void files_each(struct sim_disk *disk, enum sim_unsynced mode,
 void sim_disk_crash(struct sim_disk *disk, enum sim_unsynced mode)
 {
     disk->crashes++;
+    disk->busy_until = dfs_time_min(disk->busy_until, disk->world->now); /* its queue is lost */
     sim_disk_write_back(disk);
     pending_decide(disk, mode);
     if (mode == SIM_UNSYNCED_CACHED) {

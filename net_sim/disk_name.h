@@ -18,6 +18,7 @@ struct sim_name {
     struct sim_file *file;  /* the file that has the name now */
     dfs_time_ns any_done;   /* the next operation that changes something starts after this time */
     dfs_time_ns write_done; /* the next read starts after this time */
+    uint32_t crashes;       /* of the disk when these times were set; a crash ends all operations */
     uint32_t references;
     uint16_t bytes;
     uint8_t pool_class;

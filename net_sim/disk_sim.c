@@ -450,6 +450,9 @@ void sim_disk_item_drop(struct sim_world *world, struct sim_item *item)
  * as its operations, so a new one has nothing to wait for. */
 static dfs_time_ns order_by_name(struct sim_name *name, enum dfs_disk_verb verb, dfs_time_ns at)
 {
+    if (name->crashes != (uint32_t)name->disk->crashes)
+        name->any_done = name->write_done = 0;
+    name->crashes = (uint32_t)name->disk->crashes;
     if (verb == DFS_DISK_READ) {
         at = dfs_time_max(at, name->write_done);
         name->any_done = dfs_time_max(name->any_done, at);
