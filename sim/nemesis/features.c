@@ -1,6 +1,8 @@
 #include "sim/nemesis/features.h"
 
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
+#include "core/base/shards.h"
 #include "core/wire/schema/parts.h"
 #include "sim/nemesis/nemesis_internal.h"
 #include "sim/replicas/packed.h"
@@ -17,7 +19,10 @@ struct meeting {
     bool follows_label; /* a label had been set */
     bool is_streamed;
     bool ended_before_shards;
-    struct sim_classes classes;
+    bool hits_server;
+    dfs_time_ns at;
+    struct sim_host_set hosts;  /* that it has hit */
+    struct sim_classes classes; /* `coded`: only those that it concerns */
 };
 
 struct set_change {
@@ -33,7 +38,10 @@ struct sim_features {
     dfs_time_ns streamed_at; /* DFS_NEVER: not yet */
     bool has_label;
     uint64_t auth2_requests;
-    struct meeting meetings[]; /* by fault */
+    uint64_t shard_reads;       /* by clients, before the audit */
+    dfs_time_ns s3_asked_at;    /* the last request */
+    struct sim_host_set asking; /* clients and gateways */
+    struct meeting meetings[];  /* by fault */
 };
 
 /* The stream ------------------------------------------------------------------------------------------------------- */
@@ -114,6 +122,7 @@ bool sim_block_is_coded(struct sim_run *run, const struct sim_block *block, cons
 struct census {
     struct sim_run *run;
     const char *path;
+    const struct sim_host_set *servers; /* only blocks with a shard on these count as coded; NULL: all */
     struct sim_classes classes;
 };
 
@@ -129,7 +138,7 @@ static void count_block(void *arg, const struct sim_version *version, const stru
         is_fast |= (block->holding >> i & 1) != 0 && census->run->cluster->data[block->holders[i].data].has.is_fast;
     census->classes.blocks++;
     census->classes.fast += is_fast;
-    if (sim_block_is_coded(census->run, block, copies)) {
+    if (sim_block_is_coded(census->run, block, copies) && sim_shards_on(census->run, block, census->servers) > 0) {
         census->classes.coded++;
         census->classes.shards += copies->shards;
     }
@@ -145,30 +154,48 @@ struct sim_classes sim_classes_count(struct sim_run *run, const char *path)
 
 /* Faults ----------------------------------------------------------------------------------------------------------- */
 
+/* A fault of data servers concerns the blocks that have a shard there. Any other concerns all blocks. */
+static void count_met(struct sim_run *run, struct meeting *meeting, const struct sim_node *node)
+{
+    const bool is_data = node != NULL && node->role == DFS_ROLE_DATA;
+    struct census census = {.run = run, .servers = is_data ? &meeting->hosts : NULL};
+
+    (void)sim_copies_each(run, count_block, &census);
+    meeting->classes.fast = dfs_max(meeting->classes.fast, census.classes.fast);
+    meeting->classes.coded = dfs_max(meeting->classes.coded, census.classes.coded);
+}
+
 static void on_fault(struct sim_run *run, void *state, size_t index, const struct sim_fault *fault,
                      struct sim_host *host, bool begins)
 {
     struct sim_features *features = state;
 
-    (void)host;
     features->has_label |= fault->kind == SIM_FAULT_STORAGE;
     if (index >= run->scenario->faults_count || run->scenario->faults[index].line == 0 ||
         !sim_fault_is_trouble(fault->kind))
         return;
     struct meeting *meeting = &features->meetings[index];
     const bool recurs = run->scenario->faults[index].kind == SIM_FAULT_RANDOM || fault->every;
+    const struct sim_node *node = host != NULL ? sim_host_user(host) : NULL;
 
     if (!begins) {
         meeting->ended_before_shards = !sim_copies_has_shards(run);
         return;
     }
-    if (meeting->has_begun && !recurs)
+    const bool is_new_host = host != NULL && !sim_host_set_has(&meeting->hosts, sim_host_index(host));
+
+    if (meeting->has_begun && !recurs && !is_new_host)
         return;
+    if (!meeting->has_begun)
+        meeting->at = sim_run_time(run);
+    if (host != NULL)
+        sim_host_set_add(&meeting->hosts, sim_host_index(host));
+    meeting->hits_server |= node == NULL || node->role != DFS_ROLE_CLIENT;
     meeting->has_begun = true;
     meeting->follows_label = features->has_label;
     meeting->is_streamed |= sim_in_sync_now(run->cluster).is_streamed;
-    if (meeting->classes.coded == 0 && (features->has_label || sim_copies_has_shards(run)))
-        meeting->classes = sim_classes_count(run, NULL);
+    if ((meeting->classes.coded == 0 || is_new_host) && (features->has_label || sim_copies_has_shards(run)))
+        count_met(run, meeting, node);
 }
 
 uint64_t sim_features_coded_at(const struct sim_run *run, size_t fault)
@@ -176,10 +203,19 @@ uint64_t sim_features_coded_at(const struct sim_run *run, size_t fault)
     return run->features->meetings[fault].classes.coded;
 }
 
-static bool expects_coding(const struct sim_scenario *scenario)
+static bool expects_coding_after(const struct sim_scenario *scenario, dfs_time_ns at)
 {
     for (size_t i = 0; i < scenario->expects_count; i++) {
-        if (scenario->expects[i].kind == SIM_EXPECT_CODED)
+        if (scenario->expects[i].kind == SIM_EXPECT_CODED && (dfs_time_ns)scenario->expects[i].by_ns > at)
+            return true;
+    }
+    return false;
+}
+
+static bool expects_reads(const struct sim_scenario *scenario)
+{
+    for (const struct sim_expect *at = scenario->expects; at < scenario->expects + scenario->expects_count; at++) {
+        if (at->kind == SIM_EXPECT_OPERATIONS && (at->operations == SIM_OP_GET || at->operations == SIM_OP_RANGE_GET))
             return true;
     }
     return false;
@@ -192,7 +228,8 @@ static bool meets_coding(const struct sim_run *run, const struct sim_fault *faul
     const bool is_aimed = fault->triggered && (event == SIM_EVENT_MARK || event == SIM_EVENT_TRANSITION ||
                                                event == SIM_EVENT_MESSAGE || event == SIM_EVENT_DISK_OPERATION);
 
-    return meeting->classes.coded > 0 || is_aimed || (expects_coding(run->scenario) && !meeting->ended_before_shards);
+    return meeting->classes.coded > 0 || is_aimed ||
+           (expects_coding_after(run->scenario, meeting->at) && !meeting->ended_before_shards);
 }
 
 static bool meets_fast(const struct sim_run *run, const struct sim_fault *fault, const struct meeting *meeting)
@@ -299,8 +336,10 @@ static void end_classes(struct sim_run *run, bool judges)
              (unsigned long long)classes.fast, (unsigned long long)classes.blocks);
     if (judges && sim_copies_has_shards(run) && sim_scenario_asks_for_coding(run->scenario))
         judge_meetings(run, "coding", meets_coding,
-                       "met no coded block; start it later or lower erasure_after, or expect \"coded\" if the "
-                       "conversion is to run during it");
+                       "met no coded block; start it later, aim it at a server with shards or lower erasure_after, "
+                       "or expect \"coded\" by a later time if the conversion is to run during it");
+    if (judges && classes.coded > 0 && run->features->shard_reads == 0 && expects_reads(run->scenario))
+        SIM_UNCHECKED(run, "coding", "the expectation on reads met no coded block, because no client read one");
     if (judges && is_fast)
         judge_meetings(run, "fast", meets_fast, "met no block with the label fast; start it later");
 }
@@ -340,6 +379,63 @@ static void end_auth2(struct sim_run *run, bool judges)
                     sim_fault_number(scenario, i), scenario->faults[i].line, sim_fault_name(scenario->faults[i].kind));
         return;
     }
+}
+
+static void on_block_read(struct sim_run *run, void *state, const struct sim_seen *seen, unsigned when)
+{
+    const struct dfs_m_block_read *read = seen->body;
+    const struct sim_node *reader = sim_host_user(seen->message->from);
+
+    (void)when;
+    if (read != NULL && !run->over && reader != NULL && reader->role == DFS_ROLE_CLIENT)
+        ((struct sim_features *)state)->shard_reads += dfs_generation_is_shard(read->grant.block.generation);
+}
+
+static void on_asked(struct sim_run *run, void *state, const struct sim_operation *operation)
+{
+    struct sim_features *features = state;
+
+    if (operation->audit)
+        return;
+    sim_host_set_add(&features->asking, sim_host_index(run->cluster->clients[operation->client].host));
+    if (sim_operation_is_s3(operation->kind))
+        features->s3_asked_at = sim_run_time(run);
+}
+
+/* Mounts, trees and mirrors also work without operations. */
+static bool hits_only_idle_clients(const struct sim_run *run, const struct meeting *meeting)
+{
+    const struct sim_cluster_options *options = &run->cluster->options;
+    const bool has_programs = options->mounts > 0 || run->trees != NULL || run->mirror != NULL;
+
+    for (uint32_t i = 0; i < options->clients + options->gateways; i++) {
+        const uint32_t host = sim_host_index(run->cluster->clients[i].host);
+        const bool is_used = sim_host_set_has(&run->features->asking, host) || (i < options->clients && has_programs);
+
+        if (is_used && sim_host_set_has(&meeting->hosts, host))
+            return false;
+    }
+    return meeting->has_begun && !meeting->hits_server;
+}
+
+static void end_clients(struct sim_run *run, bool judges)
+{
+    const struct sim_scenario *scenario = run->scenario;
+    dfs_time_ns first_at = DFS_NEVER;
+
+    for (size_t i = 0; i < scenario->faults_count && judges; i++) {
+        const struct meeting *meeting = &run->features->meetings[i];
+
+        if (meeting->has_begun)
+            first_at = dfs_time_min(first_at, meeting->at);
+        if (scenario->faults[i].kind != SIM_FAULT_RANDOM && hits_only_idle_clients(run, meeting))
+            SIM_NOTHING(run, SIM_OF_FEATURE, "clients",
+                        "fault %zu (line %u, %s) hit only clients or gateways that no step or request uses",
+                        sim_fault_number(scenario, i), scenario->faults[i].line,
+                        sim_fault_name(scenario->faults[i].kind));
+    }
+    if (scenario->s3.steps_count > 0 && first_at != DFS_NEVER && run->features->s3_asked_at < first_at)
+        SIM_UNCHECKED(run, "s3", "all S3 steps were sent before the first fault; add one after it");
 }
 
 static void end_upgrade(struct sim_run *run, bool judges)
@@ -389,8 +485,8 @@ static void end_mounts(struct sim_run *run, bool judges)
 
 static void on_end(struct sim_run *run, void *state, bool settled)
 {
-    static void (*const ends[])(struct sim_run *run, bool judges) = {end_etcd,    end_stream, end_classes, end_auth2,
-                                                                     end_upgrade, end_packs,  end_mounts};
+    static void (*const ends[])(struct sim_run *run, bool judges) = {end_etcd,    end_stream,  end_classes, end_auth2,
+                                                                     end_clients, end_upgrade, end_packs,   end_mounts};
     /* A script runs after this, and states its own results. */
     const bool judges = !sim_scenario_is_generated(run->scenario) && run->scenario->script[0] == '\0';
 
@@ -418,12 +514,15 @@ void sim_features_listen(struct sim_run *run)
     static const struct sim_message_hook messages[] = {
         {DFS_MSG_LOGIN, SIM_DELIVERED | SIM_BLIND, on_auth_request},
         {DFS_MSG_LOGIN_AGAIN, SIM_DELIVERED | SIM_BLIND, on_auth_request},
-        {DFS_MSG_REFRESH, SIM_DELIVERED | SIM_BLIND, on_auth_request}};
+        {DFS_MSG_REFRESH, SIM_DELIVERED | SIM_BLIND, on_auth_request},
+        {DFS_MSG_BLOCK_READ, SIM_SENT, on_block_read}};
     static const struct sim_hooks hooks = {.close = on_close,
                                            .messages = messages,
                                            .messages_count = sizeof messages / sizeof messages[0],
                                            .log_happened = on_log,
                                            .fault = on_fault,
+                                           .asked = on_asked,
+                                           .hears_s3 = true,
                                            .end = on_end};
 
     run->features = sim_listeners_add_owned(

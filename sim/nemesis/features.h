@@ -38,7 +38,7 @@ struct sim_classes {
 };
 struct sim_classes sim_classes_count(struct sim_run *run, const char *path); /* NULL: of all files */
 
-/* The coded blocks when this fault first had an effect. */
+/* The coded blocks when this fault began. Of a fault of data servers, those that had a shard there. */
 uint64_t sim_features_coded_at(const struct sim_run *run, size_t fault);
 
 #endif

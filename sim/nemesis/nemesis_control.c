@@ -18,6 +18,7 @@ enum quota_step { QUOTA_MAKE, QUOTA_SET, QUOTA_UNSET };
 struct order {
     struct sim_injection *injection;
     uint32_t item; /* SET: the index of the setting. HAND_OVER: the number of the host. QUOTA: its step */
+    bool may_move; /* HAND_OVER: another server led when the command was sent */
     uint32_t refusals;
 };
 
@@ -205,9 +206,12 @@ static void send_next(void *arg, struct sim_world *world)
         control->done++;
     if (control->done == control->count)
         return;
-    const struct order *order = &control->orders[control->done];
+    struct order *order = &control->orders[control->done];
     const struct sim_fault *fault = order->injection->fault;
 
+    if (fault->kind == SIM_FAULT_HAND_OVER &&
+        sim_run_host(control->run, order->item) != sim_cluster_meta_host(control->run->cluster))
+        order->may_move = true;
     if (fault->kind == SIM_FAULT_QUOTA)
         send_quota(control, &fault->quota, (enum quota_step)order->item);
     else if (fault->kind == SIM_FAULT_SET)
@@ -273,7 +277,9 @@ static void on_answer(void *arg, uint64_t code, const void *answer)
     }
     if (is_ok && !has_more &&
         (order->injection->fault->kind != SIM_FAULT_CONTROL_HOSTS || code == DFS_CLIENT_SET_HOSTS)) {
-        if (!is_quota_step(order, QUOTA_UNSET))
+        const bool is_idle = order->injection->fault->kind == SIM_FAULT_HAND_OVER && !order->may_move;
+
+        if (!is_quota_step(order, QUOTA_UNSET) && !is_idle)
             sim_injection_effect(order->injection, sim_cluster_meta_host(run->cluster));
         control->done++;
     } else if (is_refusal(result->status)) {
