@@ -16,6 +16,7 @@ done < <(sed -nE 's/^(X|STOPS)\(([A-Z0-9_]*),.*/\2/p' sim/world/exemptions.def)
 "$sim" exemptions | grep -v '^ ' >"$work/names"
 [ -z "$(sort "$work/names" | uniq -d)" ] || fail "two exemptions have the same name"
 while read -r name; do
+    [ "$name" = rest.unhealed ] && continue # all checkers share it
     grep -q "&sim_checker_${name%%.*}," sim/checkers/table.c || fail "$name does not begin with the name of a checker"
 done <"$work/names"
 

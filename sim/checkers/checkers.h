@@ -57,6 +57,7 @@ extern const struct sim_checker sim_checker_sessions;
 extern const struct sim_checker sim_checker_successors;
 extern const struct sim_checker sim_checker_status;
 extern const struct sim_checker sim_checker_health;
+extern const struct sim_checker sim_checker_service;
 extern const struct sim_checker sim_checker_metrics;
 extern const struct sim_checker sim_checker_accounts;
 extern const struct sim_checker sim_checker_commands;

@@ -1,5 +1,6 @@
 #include "sim/checkers/kept.h"
 
+#include "core/meta/content/backup.h"
 #include "core/meta/copies/deletion.h"
 #include "core/meta/sessions/session.h"
 #include "core/meta/state/uploads.h"
@@ -63,6 +64,15 @@ bool sim_kept_for_lapsed(const struct sim_run *run, const struct dfs_id *file)
            is_lapsed_pin(meta, (struct meta_pin_key){*file, META_PIN_CLONE}) ||
            ((version->marks & META_VERSION_NEWEST) != 0 &&
             is_lapsed_pin(meta, (struct meta_pin_key){.entry = version->entry}));
+}
+
+bool sim_kept_for_backup(const struct sim_run *run, const struct dfs_id *file)
+{
+    const struct dfs_meta *meta = sim_cluster_meta(run->cluster);
+    const struct meta_version *version =
+        meta != NULL && dfs_meta_is_ready(meta) ? meta_namespace_file(meta->ns, file) : NULL;
+
+    return version != NULL && version->path != 0 && meta_backup_needs(meta, version);
 }
 
 bool sim_kept_stream(const struct sim_run *run, const struct dfs_id *file)

@@ -13,6 +13,8 @@ uint64_t sim_kept_blocks(const struct sim_run *run, uint32_t data);
 
 /* Whether the leader has this version, and a session that has lapsed pins it. */
 bool sim_kept_for_lapsed(const struct sim_run *run, const struct dfs_id *file);
+/* Whether the leader has this version, and keeps it for its newest backup. */
+bool sim_kept_for_backup(const struct sim_run *run, const struct dfs_id *file);
 /* Whether the leader has this upload, and it is a stream of a mount whose session has been silent for a while. */
 bool sim_kept_stream(const struct sim_run *run, const struct dfs_id *file);
 

@@ -44,6 +44,7 @@ const struct sim_checker *const sim_checkers[] = {
     &sim_checker_successors,
     &sim_checker_status,
     &sim_checker_health,
+    &sim_checker_service,
     &sim_checker_metrics,
     &sim_checker_accounts,
     &sim_checker_commands,

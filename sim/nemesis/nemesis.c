@@ -61,6 +61,7 @@ void sim_injection_touch(struct sim_injection *injection, uint32_t host)
     if (sim_host_set_has(&injection->touched, host))
         return;
     sim_host_set_add(&injection->touched, host);
+    sim_host_set_add(&injection->ever_touched, host);
     touch->in_force++;
     touch->gray += is_gray(injection);
 }
@@ -182,6 +183,7 @@ void sim_injection_over(struct sim_injection *injection)
     if (injection->undone)
         return;
     injection->undone = true;
+    injection->ended_at = sim_world_now(injection->plan->nemesis->run->world);
     line_of_fault(injection->plan);
     sim_injection_end(injection);
     untouch(injection);
@@ -250,6 +252,21 @@ void sim_nemesis_begin_fault(struct sim_nemesis *nemesis, size_t index, const st
 {
     DFS_ASSERT(index < nemesis->planned_count);
     (void)sim_planned_fire(&nemesis->planned[index], fault);
+}
+
+struct sim_injection *sim_nemesis_inject(struct sim_nemesis *nemesis, const struct sim_fault *fault)
+{
+    const dfs_time_ns fault_last = nemesis->run->fault_last;
+    struct sim_injection *injection = sim_planned_fire(&nemesis->planned[nemesis->planned_count], fault);
+
+    DFS_ASSERT(fault->for_ns == 0);
+    nemesis->run->fault_last = fault_last;
+    return injection;
+}
+
+void sim_nemesis_withdraw(struct sim_injection *injection)
+{
+    sim_injection_over(injection);
 }
 
 /* Triggers ------------------------------------------------------------------------------------------------------------------ */
@@ -422,6 +439,7 @@ struct sim_nemesis *sim_nemesis_new(struct sim_run *run)
                                                .trace = on_change};
     static const struct sim_hooks without_disk = {
         .log_happened = on_log, .host_changed = on_host, .traces = CHANGES, .trace = on_change};
+    static const struct sim_fault injected; /* the plan of all that sim_nemesis_inject begins */
     const struct sim_scenario *scenario = run->scenario;
     struct sim_nemesis *nemesis = dfs_alloc_zero(sizeof *nemesis);
     bool disk = false;
@@ -429,6 +447,8 @@ struct sim_nemesis *sim_nemesis_new(struct sim_run *run)
     nemesis->run = run;
     nemesis->planned_count = scenario->faults_count;
     nemesis->planned = dfs_alloc_zero_array(nemesis->planned_count + 1, sizeof *nemesis->planned);
+    nemesis->planned[nemesis->planned_count] =
+        (struct sim_planned){.nemesis = nemesis, .fault = &injected, .index = nemesis->planned_count};
     nemesis->hosts_count = sim_hosts_count(sim_scenario_hosts(scenario));
     nemesis->places_count = sim_places_count(sim_scenario_hosts(scenario));
     nemesis->touches = dfs_alloc_zero_array(nemesis->places_count, sizeof *nemesis->touches);
@@ -533,7 +553,7 @@ void sim_nemesis_job_ended(struct sim_nemesis *nemesis)
     nemesis->has_job_ended = true;
 }
 
-static void each_begun(const struct sim_nemesis *nemesis, bool with_harmless,
+static void each_begun(const struct sim_nemesis *nemesis, bool of_scenario,
                        void (*each)(void *arg, const struct sim_begun_fault *begun), void *arg)
 {
     dfs_list_each(at, &nemesis->injections)
@@ -544,7 +564,7 @@ static void each_begun(const struct sim_nemesis *nemesis, bool with_harmless,
                                               .at = injection->at,
                                               .effect = injection->effect + sim_injection_hits(injection)};
 
-        if (with_harmless || !sim_fault_is_harmless(begun.fault->kind))
+        if (of_scenario ? begun.index < nemesis->planned_count : !sim_fault_is_harmless(begun.fault->kind))
             each(arg, &begun);
     }
 }

@@ -8,6 +8,8 @@
 #include "core/env/marks.h"
 #include "sim/world/state.h"
 
+struct sim_injection;
+
 struct sim_nemesis *sim_nemesis_new(struct sim_run *run); /* adds its listener */
 void sim_nemesis_free(struct sim_nemesis *nemesis);
 
@@ -30,6 +32,10 @@ void sim_nemesis_redraw(struct sim_nemesis *nemesis);
 /* Begins fault `index` of the scenario now, as `fault` describes it. It counts as if the scenario had it at this time.
  * Not to be called during a step. */
 void sim_nemesis_begin_fault(struct sim_nemesis *nemesis, size_t index, const struct sim_fault *fault);
+
+/* Begins a fault that is not in the scenario, also after its duration. It lasts until it is withdrawn. */
+struct sim_injection *sim_nemesis_inject(struct sim_nemesis *nemesis, const struct sim_fault *fault);
+void sim_nemesis_withdraw(struct sim_injection *injection);
 
 /* Reports an event for which a fault may wait. */
 void sim_nemesis_event(struct sim_nemesis *nemesis, enum sim_event event, struct sim_host *host);
@@ -75,11 +81,11 @@ struct sim_begun_fault {
     uint64_t effect;               /* how often it had an effect so far */
 };
 
-/* Calls `each` for all faults that began, in that order. */
+/* Calls `each` for all faults of the scenario that began, in that order. */
 void sim_nemesis_each_of_any_kind(const struct sim_nemesis *nemesis,
                                   void (*each)(void *arg, const struct sim_begun_fault *begun), void *arg);
 
-/* The same without the harmless ones, which checkers must not take for an excuse. */
+/* The same with the injected ones, but without the harmless ones, which checkers must not take for an excuse. */
 void sim_nemesis_each(const struct sim_nemesis *nemesis, void (*each)(void *arg, const struct sim_begun_fault *begun),
                       void *arg);
 

@@ -53,6 +53,8 @@ struct sim_injection {
     struct sim_affected *affected;
     size_t affected_count;
     struct sim_host_set touched;
+    struct sim_host_set ever_touched;
+    dfs_time_ns ended_at; /* in the world's time; 0: not yet */
     sim_partition_id partition;
     sim_rule_id log_rules[SIM_METADATA_MAX]; /* JOURNAL */
     uint32_t log_rules_count;
@@ -117,6 +119,7 @@ struct sim_nemesis {
     struct dfs_list moments; /* times of random faults to come, and those that a new draw has replaced */
     bool has_job_ended;
     bool stopped;
+    bool is_healed;
     bool calm;    /* sim_nemesis_calm */
     bool filters; /* some fault or trigger looks at messages */
     bool captures_on;

@@ -33,8 +33,21 @@ void sim_catalog_check(struct sim_console *console, uint32_t count);
 /* trash.c: so many random removals, restores and purges of directories and hard links. */
 void sim_trash_check(struct sim_console *console, uint32_t count);
 
-/* reboots.c: cuts the power while the status is well, and then stops so many hosts that are called safe. It logs in. */
-void sim_reboots_check(struct sim_console *console, uint32_t count);
+/* service.c: the scenario's `reboots` and `outages`. It logs in. */
+struct sim_service *sim_service_check(struct sim_console *console);
+void sim_service_free(struct sim_service *self); /* after the world; may be NULL */
+
+/* machines.c */
+bool sim_machines_share(const struct sim_node *a, const struct sim_node *b);
+void sim_machines_working(const struct sim_run *run, struct sim_host_set *ret_set); /* the servers */
+/* By this status, or by a request if it is NULL. */
+bool sim_machine_is_safe(struct sim_console *console, const struct sim_node *node,
+                         const struct dfs_m_health_done *health);
+
+/* healer.c: the scenario's `heal`. From then on, the run is at rest only when all servers work and no orphan is kept. */
+struct sim_healer *sim_healer_new(struct sim_run *run); /* adds its listener */
+void sim_healer_heal(struct sim_healer *healer, struct sim_run *run);
+void sim_healer_free(struct sim_healer *healer); /* may be NULL */
 
 /* shutdown.c: takes a backup, retires a data server and stops the cluster. */
 void sim_shutdown_check(struct sim_console *console);

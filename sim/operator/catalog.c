@@ -83,8 +83,10 @@ static void check_page(struct catalog *self, const struct dfs_m_snapshots_page *
         const uint32_t i = find(shown->path, shown->name);
 
         seen[i] += i < ENTRIES || (sim_text_is(shown->path, directories[0]) && shown->created_ms >= self->restarted_ms);
-        if (i == ENTRIES)
+        if (i == ENTRIES) {
+            SIM_TRUE(self->console, shown->is_protected || !sim_text_is(shown->path, directories[0]));
             continue;
+        }
         const struct entry *entry = &self->entries[i];
         const uint64_t expires = entry->keep_ms > 0;
 

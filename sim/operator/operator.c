@@ -3,6 +3,7 @@
 #include "core/base/mem.h"
 #include "core/meta/journal/journal.h"
 #include "net_sim/prf.h"
+#include "sim/nemesis/heal.h"
 #include "sim/nemesis/lasting.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/operator/activities.h"
@@ -10,7 +11,6 @@
 #include "sim/operator/quotas.h"
 #include "sim/replicas/copies.h"
 #include "sim/world/settings.h"
-#include "sim/world/exemptions.h"
 
 struct sim_operator {
     struct sim_console console;
@@ -19,6 +19,8 @@ struct sim_operator {
     struct sim_quota_race *race;
     struct sim_lifecycle *lifecycle;
     struct sim_snapshotter *snapshotter;
+    struct sim_healer *healer;
+    struct sim_service *service;
     struct sim_node joiner;
     bool loses_replies; /* now */
     uint64_t replies;
@@ -88,8 +90,8 @@ struct sim_operator *sim_operator_new(struct sim_run *run)
     struct sim_operator *admin = dfs_alloc_zero(sizeof *admin);
 
     if (words->status_ns > 0 || words->accounts_ns > 0 || words->features_ns > 0 || words->commands > 0 ||
-        words->quotas > 0 || words->lifecycle + words->lifecycle_acls > 0 || words->reboots > 0 || words->resolve ||
-        words->shutdown)
+        words->quotas > 0 || words->lifecycle + words->lifecycle_acls > 0 || words->reboots + words->outages > 0 ||
+        words->resolve || words->shutdown)
         sim_run_listen(run, "operator", &hooks, &admin->console);
     if (words->lost_replies_ppb > 0)
         sim_world_observe(run->world, &(struct sim_observer){.arg = admin, .frame_sent = lose_reply});
@@ -101,6 +103,8 @@ struct sim_operator *sim_operator_new(struct sim_run *run)
         admin->lifecycle = sim_lifecycle_new(run);
     if (words->snapshots_ns > 0)
         admin->snapshotter = sim_snapshotter_new(run);
+    if (words->heal)
+        admin->healer = sim_healer_new(run);
     return admin;
 }
 
@@ -112,6 +116,8 @@ void sim_operator_free(struct sim_operator *admin)
     sim_quota_race_free(admin->race);
     sim_lifecycle_free(admin->lifecycle);
     sim_snapshotter_free(admin->snapshotter);
+    sim_healer_free(admin->healer);
+    sim_service_free(admin->service);
     sim_console_close(&admin->console);
     dfs_free(admin);
 }
@@ -125,6 +131,8 @@ static bool is_predictable(const struct sim_run *run)
         const struct sim_node *node = sim_host_user(sim_run_host(run, i));
         const bool is_needed = node->role == DFS_ROLE_META || node == cluster->auth_primary;
 
+        if (node->may_be_revoked)
+            continue;
         if (node->role == DFS_ROLE_DATA && sim_copies_host(run, i - 2) != node->host)
             return false;
         /* A restored standby would end all sessions when it takes over. */
@@ -153,8 +161,7 @@ static bool has_enough_servers(struct sim_run *run)
 {
     struct sim_host_set active;
 
-    if (!SIM_EXEMPT(run, OPERATOR_FEW_SERVERS,
-                    sim_copies_active(run, &active) < run->cluster->options.settings.replication))
+    if (!sim_unless_healed(run, sim_copies_active(run, &active) < run->cluster->options.settings.replication))
         return true;
     SIM_UNCHECKED(run, "operator", "the operator's final writes were skipped, because too few servers were active");
     return false;
@@ -181,7 +188,7 @@ bool sim_operator_finish(struct sim_operator *admin)
     const struct sim_operator_words *words = &run->scenario->admin;
     const bool writes = words->quotas + words->commands + words->lifecycle + words->lifecycle_acls > 0;
 
-    if (SIM_EXEMPT(run, OPERATOR_LASTING_FAULT, !is_predictable(run))) {
+    if (sim_unless_healed(run, !is_predictable(run))) {
         if (writes || words->status_ns > 0 || words->accounts_ns > 0 || words->shutdown)
             SIM_UNCHECKED(
                 run, "operator",
@@ -193,7 +200,7 @@ bool sim_operator_finish(struct sim_operator *admin)
     admin->loses_replies = true;
     if (words->status_ns > 0)
         sim_reports_check(console);
-    if (words->quotas > 0 && SIM_EXEMPT(run, OPERATOR_LASTING_FAULT, sim_lasting_has_quota(run, NULL))) {
+    if (words->quotas > 0 && sim_unless_healed(run, sim_lasting_has_quota(run, NULL))) {
         SIM_UNCHECKED(run, "operator", "the operator's \"quotas\" were skipped, because of a lasting quota");
     } else if (words->quotas > 0 && has_enough_servers(run)) {
         sim_quotas_check(console, (uint32_t)words->quotas);
@@ -218,10 +225,17 @@ bool sim_operator_finish(struct sim_operator *admin)
     return writes;
 }
 
-void sim_operator_reboot(struct sim_operator *admin)
+void sim_operator_heal(struct sim_operator *admin, struct sim_run *run)
 {
-    if (admin->console.run != NULL && admin->console.run->scenario->admin.reboots > 0)
-        sim_reboots_check(&admin->console, (uint32_t)admin->console.run->scenario->admin.reboots);
+    sim_healer_heal(admin->healer, run);
+}
+
+void sim_operator_fail_hosts(struct sim_operator *admin)
+{
+    const struct sim_run *run = admin->console.run;
+
+    if (run != NULL && run->scenario->admin.reboots + run->scenario->admin.outages > 0)
+        admin->service = sim_service_check(&admin->console);
 }
 
 void sim_operator_shut_down(struct sim_operator *admin)

@@ -12,6 +12,9 @@
 struct sim_operator *sim_operator_new(struct sim_run *run); /* adds its listeners */
 void sim_operator_free(struct sim_operator *admin);         /* after the world */
 
+/* For a scenario with `heal`, once the run is at rest. It must then settle again. */
+void sim_operator_heal(struct sim_operator *admin, struct sim_run *run);
+
 /* Runs the world to resolve disputed blocks. It precedes the audit, which would otherwise read forged replicas. */
 void sim_operator_resolve(struct sim_operator *admin);
 
@@ -20,7 +23,7 @@ void sim_operator_resolve(struct sim_operator *admin);
 bool sim_operator_finish(struct sim_operator *admin);
 
 /* Follows them, also if a lasting fault has prevented them. */
-void sim_operator_reboot(struct sim_operator *admin);
+void sim_operator_fail_hosts(struct sim_operator *admin);
 
 /* The last of these steps, if the others have run. Nothing can be read afterward. */
 void sim_operator_shut_down(struct sim_operator *admin);

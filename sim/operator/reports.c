@@ -258,11 +258,20 @@ static void check_redundancy(struct sim_console *console, const struct census *c
 
 static void check_standbys(struct sim_console *console, const struct dfs_m_health_done *health)
 {
-    const struct sim_cluster *cluster = console->run->cluster;
+    struct sim_cluster *cluster = console->run->cluster;
     const struct sim_node *leader = sim_host_user(sim_cluster_meta_host(cluster));
+    uint32_t least = 0;
+    uint32_t most = 0;
 
-    SIM_EQUAL(console, health->metadata_count, cluster->log != NULL ? sim_cluster_metas(cluster) : 0);
-    SIM_EQUAL(console, health->engine_present, health->engine_members);
+    for (uint32_t i = 0; i < sim_cluster_metas(cluster) && cluster->log != NULL; i++) {
+        const struct sim_node *node = sim_cluster_meta_node(cluster, i);
+
+        least += !node->may_be_revoked;
+        most += !node->is_revoked;
+    }
+    SIM_WITHIN(console, health->metadata_count, least, most);
+    SIM_WITHIN(console, health->engine_members - health->engine_present, 0,
+               least > 0 ? sim_cluster_metas(cluster) - least : 0);
     for (uint32_t i = 0; i < health->metadata_count; i++) {
         SIM_EQUAL(console, health->metadata[i].leads, dfs_id_equal(&health->metadata[i].node, &leader->id));
         SIM_WITHIN(console, health->metadata[i].silent_ms, 0, health->metadata[i].leads ? 0 : 60000);

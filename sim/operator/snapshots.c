@@ -8,9 +8,9 @@
 #include "core/meta/snapshots/take.h"
 #include "core/wire/snapshot.h"
 #include "net_sim/prf.h"
+#include "sim/nemesis/heal.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/operator/activities.h"
-#include "sim/world/exemptions.h"
 
 #include <string.h>
 
@@ -466,7 +466,7 @@ static void on_time(void *arg, struct sim_world *world)
     const struct sim_run *run = self->console.run;
     const struct meta_namespace *ns = served(run);
 
-    if (run->settled || is_prevented(self))
+    if (run->settled || (!run->scenario->admin.heal && is_prevented(self)))
         return;
     if (!self->console.is_busy && ns != NULL)
         act(self, ns);
@@ -487,7 +487,7 @@ static bool at_rest(struct sim_run *run, void *arg, char *why, size_t room)
     return ns == NULL ||
            (!self->console.is_busy &&
             ns->snapshots.by_tick.count + ns->snapshots.schedules.count + ns->rows.by_slot.count + ns->retained == 0) ||
-           SIM_EXEMPT(run, SNAPSHOTS_LEFT, is_prevented(self));
+           sim_unless_healed(run, is_prevented(self));
 }
 
 static void on_begun(struct sim_run *run, void *arg)

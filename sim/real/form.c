@@ -199,6 +199,8 @@ static const char *unsupported(const struct sim_scenario *scenario, const struct
         return "\"reaches\"";
     case SIM_EXPECT_VERIFIED:
         return "\"verified\"";
+    case SIM_EXPECT_OPERATIONS:
+        return expect->in_time ? "\"in_time\"; use \"within\"" : NULL;
     case SIM_EXPECT_LOST:
         return expect->path[0] != '\0' ? "\"lost\" with a path; specify the number of lost files instead" : NULL;
     case SIM_EXPECT_REPLICATED:

@@ -5,6 +5,7 @@
 #include "core/base/mem.h"
 #include "core/meta/state/namespace.h"
 #include "core/meta/state/past.h"
+#include "sim/nemesis/heal.h"
 #include "sim/nemesis/lasting.h"
 #include "sim/nemesis/loss.h"
 #include "sim/nemesis/nemesis.h"
@@ -267,7 +268,7 @@ static void report_gaps(const struct judging *judging, enum sim_audit_pass pass)
                       : !run->settled                           ? "the cluster was stuck"
                                                                 : "permanent faults cut off all clients";
 
-    if (SIM_EXEMPT(run, AUDIT_CUT_OFF, cut_off->count > 0))
+    if (sim_unless_healed(run, cut_off->count > 0))
         SIM_UNCHECKED(run, names[pass], "%llu %s (such as %s) were not read back, because %s",
                       (unsigned long long)cut_off->count, subjects[pass], cut_off->example, why);
     if (cut_off->count > 0 && pass == SIM_AUDIT_CURRENT && run->settled)

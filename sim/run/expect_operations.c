@@ -64,7 +64,7 @@ dfs_time_ns sim_expect_unserved_at(const struct sim_expect *expect, const struct
 static bool judge(const struct sim_expect *expect, const struct sim_service *service, char *text, size_t room)
 {
     const char *kind = sim_operation_noun((unsigned)expect->operations);
-    const bool has_share = expect->succeed_seen || expect->within_seen || !expect->longest_gap_seen;
+    const bool has_share = expect->succeed_seen || expect->within_seen || expect->in_time || !expect->longest_gap_seen;
     const sim_u128 wanted = (sim_u128)service->judged * (uint64_t)expect->succeed_ppb;
     char causes[256] = "";
     const char *kinds = expect->operations == SIM_OP_ALL ? "operations" : kind;
@@ -82,6 +82,8 @@ static bool judge(const struct sim_expect *expect, const struct sim_service *ser
     }
     if (expect->within_seen)
         (void)snprintf(within, sizeof within, " within %.3f s", (double)expect->within_ns / 1e9);
+    if (expect->in_time)
+        (void)snprintf(within + strlen(within), sizeof within - strlen(within), " in time");
     if ((sim_u128)service->succeeded * DFS_SHARE_ONE >= wanted) {
         (void)snprintf(text, room, "%llu of %llu %s succeeded%s", (unsigned long long)service->succeeded,
                        (unsigned long long)service->judged, kinds, within);

@@ -2,6 +2,7 @@
 #include "sim/run/expect_internal.h"
 
 #include "core/base/mem.h"
+#include "sim/nemesis/bound.h"
 #include "sim/nemesis/nemesis.h"
 
 #include <string.h>
@@ -30,11 +31,34 @@ static bool names_step(const struct sim_scenario *scenario, const struct sim_exp
            strcmp(scenario->works[operation->step].id, expect->id) == 0;
 }
 
+static unsigned needs_of(enum sim_operation_kind kind)
+{
+    if (kind == SIM_OP_LOGIN)
+        return SIM_NEEDS_LOGIN;
+    if (kind == SIM_OP_GET || kind == SIM_OP_RANGE_GET)
+        return SIM_NEEDS_READ;
+    if (kind == SIM_OP_PUT)
+        return SIM_NEEDS_WRITE;
+    return SIM_NEEDS_READ | SIM_NEEDS_WRITE | SIM_NEEDS_LEASE;
+}
+
+static dfs_duration_ns limit_of(const struct sim_run *run, const struct sim_expect *expect,
+                                const struct sim_operation *operation)
+{
+    if (!expect->in_time)
+        return sim_expect_within(expect);
+    const uint64_t bytes = operation->size_bytes * (uint64_t)run->scenario->cluster.scale;
+
+    return dfs_time_min(sim_expect_within(expect),
+                        sim_bound(run, needs_of(operation->kind), bytes, operation->asked_at));
+}
+
 void sim_served_on_answered(struct sim_expects *expects, const struct sim_operation *operation)
 {
     const struct sim_run *run = expects->run;
     const enum sim_outcome outcome = sim_operation_outcome(operation);
-    const bool is_hand_written = run->scenario->works_count > 0 && run->scenario->works[0].line > 0;
+    /* In a storm of the swarm, any operation may fail. */
+    const bool is_drawn = run->scenario->works_count > 0 && run->scenario->works[0].line == 0;
     bool is_covered = operation->is_expected;
 
     for (size_t i = 0; i < expects->count; i++) {
@@ -46,18 +70,18 @@ void sim_served_on_answered(struct sim_expects *expects, const struct sim_operat
         struct period *attempt = &state->attempts[state->attempts_count - 1];
 
         is_covered = true;
-        sim_service_answered(&state->service, operation, sim_expect_within(state->expect), sim_run_time(run));
+        sim_service_answered(&state->service, operation, limit_of(run, state->expect, operation), sim_run_time(run));
         attempt->is_counted |= outcome != SIM_OUTCOME_REFUSED;
         if (state->service.running > 0)
             continue;
         attempt->to = sim_run_time(run);
         state->attempts_count -= !attempt->is_counted;
     }
-    if (is_covered || outcome != SIM_OUTCOME_FAILURE)
+    if (is_covered || outcome != SIM_OUTCOME_FAILURE || is_drawn)
         return;
     if (sim_operation_is_s3(operation->kind))
         expects->s3_failures++;
-    else if (is_hand_written && expects->failures++ == 0)
+    else if (expects->failures++ == 0)
         expects->failed_kind = operation->kind;
 }
 
@@ -85,6 +109,22 @@ static dfs_time_ns fault_end(const struct sim_scenario *scenario, const struct s
     return dfs_time_min(end, (dfs_time_ns)scenario->duration_ns);
 }
 
+/* A fault that removes the leader must be met before the next one serves. DFS_NEVER: it has removed none. */
+static dfs_time_ns failover_end(const struct sim_run *run, const struct sim_begun_fault *begun)
+{
+    struct sim_host_set named = {{0}};
+    size_t term = 0;
+
+    sim_host_refs_expand(&begun->fault->hosts, sim_scenario_hosts(run->scenario), &named);
+    for (uint32_t i = 0; i < begun->fault->groups_count; i++)
+        sim_host_refs_expand(&begun->fault->groups[i], sim_scenario_hosts(run->scenario), &named);
+    while (term < run->terms_count && run->terms[term].to < begun->at)
+        term++;
+    if (term + 1 >= run->terms_count || !sim_host_set_has(&named, sim_host_index(run->terms[term].host)))
+        return DFS_NEVER;
+    return run->terms[term + 1].from;
+}
+
 /* A fault that is no longer than the allowed gap needs no attempt. */
 static void note_untried(void *arg, const struct sim_begun_fault *begun)
 {
@@ -92,7 +132,8 @@ static void note_untried(void *arg, const struct sim_begun_fault *begun)
     const struct sim_expect *expect = state->expect;
     struct sim_run *run = state->expects->run;
     const dfs_time_ns from = dfs_time_max(begun->at, (dfs_time_ns)expect->from_ns);
-    const dfs_time_ns to = dfs_time_min(fault_end(run->scenario, begun), (dfs_time_ns)expect->to_ns);
+    const dfs_time_ns end = dfs_time_min(fault_end(run->scenario, begun), failover_end(run, begun));
+    const dfs_time_ns to = dfs_time_min(end, (dfs_time_ns)expect->to_ns);
     size_t next = 0;
 
     while (next < state->attempts_count && state->attempts[next].to < from)

@@ -552,7 +552,8 @@ static bool has_work_shrunk(struct sim_run *run, uint64_t least[WORK_COUNT])
 static bool settle(struct sim_run *run)
 {
     const struct sim_scenario *scenario = run->scenario;
-    dfs_time_ns end = (dfs_time_ns)(scenario->duration_ns + scenario->settle_ns);
+    dfs_time_ns end =
+        dfs_time_max((dfs_time_ns)scenario->duration_ns, sim_run_time(run)) + (dfs_duration_ns)scenario->settle_ns;
     dfs_time_ns measure_at = scenario->settle_restarts ? 0 : DFS_NEVER;
     uint64_t least[WORK_COUNT] = {UINT64_MAX};
     char why[512] = "";
@@ -576,6 +577,16 @@ static bool settle(struct sim_run *run)
                     scenario->settle_restarts ? "its last progress" : "the end of the workload", why);
     sim_audit_stuck(run);
     return true;
+}
+
+/* Repair and losses were judged first, because healing could hide their faults. Returns as settle does. */
+static bool heal(struct sim_run *run)
+{
+    if (!run->scenario->admin.heal || !run->settled)
+        return true;
+    run->settled = false;
+    sim_operator_heal(run->admin, run);
+    return settle(run);
 }
 
 static bool start(struct sim_run *run)
@@ -640,7 +651,7 @@ static void run_final_steps(struct sim_run *run, bool audits)
     if (audits && (has_written || has_script) && !has_failed(run))
         sim_audit(run, SIM_AUDIT_LAST);
     if (audits && !has_failed(run))
-        sim_operator_reboot(run->admin);
+        sim_operator_fail_hosts(run->admin);
     if (!has_failed(run))
         sim_operator_shut_down(run->admin);
 }
@@ -706,7 +717,7 @@ void sim_run_drive(struct sim_run *run, const struct sim_driver *driver)
     const bool ran = run_until(run, (dfs_time_ns)run->scenario->duration_ns);
 
     sim_run_stop(run);
-    const bool has_events_left = ran && settle(run);
+    const bool has_events_left = ran && settle(run) && heal(run);
 
     conclude(run, has_events_left && !run->settled, driver);
 }

@@ -505,11 +505,6 @@ static void use_defaults(struct model *self, struct slot *slot)
     (void)call(self, "GET", BUCKET, is_bucket ? 404 : 200);
 }
 
-static void leave_to_model(void *arg, const struct sim_s3_name *name)
-{
-    (void)arg, (void)name;
-}
-
 void sim_s3_commands(struct sim_s3 *s3, uint32_t count)
 {
     static void (*const commands[])(struct model *, struct slot *) = {put,
@@ -538,7 +533,7 @@ void sim_s3_commands(struct sim_s3 *s3, uint32_t count)
     const dfs_time_ns end =
         sim_world_now(world) + (dfs_duration_ns)s3->words->upload_keep_ns / 2; /* before any sweep */
 
-    s3->history.watcher.created = s3->history.watcher.tagged = s3->history.watcher.removed = leave_to_model;
+    s3->history.is_unwatched = true;
     for (size_t i = 0; i < KEYS; i++)
         self->slots[i].path = TEXT(BUCKET "/%s", keys[i]);
     for (int i = 0; i < BUCKETS; i++)

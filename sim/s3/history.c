@@ -173,6 +173,8 @@ static void tell_changes(struct sim_s3_history *history)
     const struct sim_s3_state *now = &history->states[sim_s3_now(history)];
     const struct sim_s3_state *before = now - 1;
 
+    if (history->is_unwatched)
+        return;
     for (const struct sim_s3_name *name = now->names; name != NULL && name < now->names + now->count; name++) {
         struct sim_s3_file *file = name->file == NULL ? NULL : dfs_map_find(&history->files, &name->file->id);
 

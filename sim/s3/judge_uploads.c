@@ -2,9 +2,8 @@
  * s3_uploads: an upload ends once, by Complete, Abort or expiry. It gets no part after that. Its object consists of the
  * listed parts, and no part remains.
  */
+#include "sim/nemesis/heal.h"
 #include "sim/s3/internal.h"
-
-#include "sim/world/exemptions.h"
 
 #include <string.h>
 
@@ -273,7 +272,7 @@ const char *sim_s3_leftover(const struct sim_s3 *s3)
             continue;
         const bool is_in_use = strstr(path, PARTS) == NULL || is_part_of_open_upload(s3, now, path);
 
-        if (!SIM_EXEMPT(s3->run, S3_UPLOADS_LEFT, is_in_use && sim_s3_has_fault(s3, SIM_FAULT_CLOCK)))
+        if (!sim_unless_healed(s3->run, is_in_use && sim_s3_has_fault(s3, SIM_FAULT_CLOCK)))
             return path;
     }
     return NULL;

@@ -4,11 +4,11 @@
 #include "core/base/mem.h"
 #include "core/base/minmax.h"
 #include "sim/model/service.h"
+#include "sim/nemesis/heal.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/s3/judge_lifecycle.h"
 #include "sim/s3/site.h"
 #include "sim/s3/steps.h"
-#include "sim/world/exemptions.h"
 #include "sim/s3/vault.h"
 
 #include <inttypes.h>
@@ -103,11 +103,11 @@ static const char *find_unfinished(struct sim_s3 *s3, char *why, size_t room)
     const char *due = sim_site_leftover(s3->site);
     const char *leftover = sim_s3_leftover(s3);
 
-    if (due != NULL && !SIM_EXEMPT(run, S3_EXPIRY_LEFT, !can_sweep || may_skip_expiry(s3))) {
+    if (due != NULL && !sim_unless_healed(run, !can_sweep || may_skip_expiry(s3))) {
         (void)snprintf(why, room, "%s has not expired", due);
         return "s3_expiry";
     }
-    if (leftover == NULL || SIM_EXEMPT(run, S3_UPLOADS_LEFT, !can_sweep))
+    if (leftover == NULL || sim_unless_healed(run, !can_sweep))
         return NULL;
     (void)snprintf(why, room, "the gateways have not removed %s", leftover);
     return "s3_uploads";

@@ -32,4 +32,8 @@ const struct sim_answers *sim_s3_answers(const struct sim_s3 *s3, unsigned kind)
 /* Makes the last checks, and stops the gateways, so that their sweeps do not disturb the audit. */
 void sim_s3_finish(struct sim_s3 *s3);
 
+/* After that: runs the world for a PUT or GET of this content through the first gateway, which it starts if necessary.
+ * It repeats the request after status 503, as clients do. REFUSED: another error. BLOCK_CORRUPT: other content. */
+enum dfs_status sim_s3_probe(struct sim_s3 *s3, const char *method, const char *path, const char *content);
+
 #endif

@@ -117,6 +117,7 @@ enum sim_fault_kind {
 };
 const char *sim_fault_name(enum sim_fault_kind kind);
 bool sim_fault_is_drawn(enum sim_fault_kind kind);
+bool sim_fault_is_momentary(enum sim_fault_kind kind); /* it has no duration */
 
 /* Programs must not notice these, so they excuse nothing. */
 static inline bool sim_fault_is_harmless(enum sim_fault_kind kind)

@@ -16,7 +16,9 @@ struct sim_operator_words {
     int64_t lifecycle;
     int64_t lifecycle_acls;
     int64_t reboots;
+    int64_t outages;
     int64_t lost_replies_ppb;
+    bool heal;
     bool resolve;
     bool shutdown;
 };

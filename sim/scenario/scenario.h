@@ -135,6 +135,7 @@ struct sim_expect {
     int64_t succeed_ppb;
     int64_t within_ns;
     int64_t longest_gap_ns;
+    bool in_time;
     bool succeed_seen, within_seen, longest_gap_seen;
     int64_t tolerance_ppb; /* BALANCED */
     int64_t lag_ns;        /* MIRROR_LAG */

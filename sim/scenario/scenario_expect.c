@@ -226,6 +226,11 @@ static const struct dfs_conf_key rows[] = {
      .min = 1,
      .help = "Time limit for each operation; a slower one counts as failed (default: no limit). "
              "For `readable`: the time from `at` until all files are read (default: 30 s for each file)."},
+    {.name = "in_time",
+     .type = DFS_KEY_FLAG,
+     .offset = AT(in_time),
+     .help = "An operation also counts as failed if it takes longer than dfs is designed to, with these settings and "
+             "the faults that are in force meanwhile."},
     {.name = "longest_gap",
      .type = DFS_KEY_DURATION,
      .offset = AT(longest_gap_ns),
@@ -295,6 +300,7 @@ static const struct {
     {"to", OF(EVICTED) | OF(JOINED) | OF(EVENT) | OF(OPERATIONS) | OF(MIRROR_LAG)},
     {"succeed", OF(OPERATIONS)},
     {"within", OF(OPERATIONS) | OF(READABLE)},
+    {"in_time", OF(OPERATIONS)},
     {"longest_gap", OF(OPERATIONS)},
     {"clients", OF(OPERATIONS)},
     {"client", OF(READABLE)},

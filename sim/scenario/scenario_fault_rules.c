@@ -53,8 +53,7 @@ static enum dfs_status check_random(struct dfs_key_reader *reader, const struct 
     return DFS_OK;
 }
 
-/* These faults have no duration. */
-static bool is_momentary(enum sim_fault_kind kind)
+bool sim_fault_is_momentary(enum sim_fault_kind kind)
 {
     return kind == SIM_FAULT_RESTART || kind == SIM_FAULT_RESET || kind == SIM_FAULT_HALF_OPEN ||
            kind == SIM_FAULT_BIT_ROT || kind == SIM_FAULT_FORGE || kind == SIM_FAULT_REPLAY ||
@@ -77,7 +76,7 @@ static enum dfs_status check_in_turn(struct dfs_key_reader *reader, const struct
         kind == SIM_FAULT_ROTATE_KEYS || kind == SIM_FAULT_REBALANCE || kind == SIM_FAULT_JOURNAL ||
         kind == SIM_FAULT_CONTROL_HOSTS)
         return belongs(reader, object, "in_turn", "faults that affect individual hosts, such as \"crash\"");
-    if (!fault->for_seen && !is_momentary(kind))
+    if (!fault->for_seen && !sim_fault_is_momentary(kind))
         return dfs_key_refuse(reader, object,
                               "missing key \"for\"; with \"in_turn\", it sets how long the fault lasts on each host");
     return DFS_OK;
@@ -97,7 +96,7 @@ static enum dfs_status check_times(struct dfs_key_reader *reader, const struct d
         return belongs(reader, object, "every", "a fault that is triggered by an event (the key \"on\")");
     if (fault->from_seen || fault->to_seen)
         return belongs(reader, object, fault->from_seen ? "from" : "to", "random faults");
-    if (fault->for_seen && is_momentary(fault->kind))
+    if (fault->for_seen && sim_fault_is_momentary(fault->kind))
         return dfs_json_refuse_key(reader->doc, dfs_json_get(reader->doc, object, "for"), reader->error,
                                    "is not valid for \"%s\", which is instantaneous", sim_fault_name(fault->kind));
     if (fault->on_seen && fault->repeat.every_ns > 0)

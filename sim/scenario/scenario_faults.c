@@ -222,13 +222,14 @@ static const struct dfs_keytable trigger_table = {
      .type = DFS_KEY_COUNT, \
      .offset = AT(count), \
      .min = 1, \
-     SIM_DRAWN(30, 1, 20), \
+     SIM_DRAWN(60, 1, 6), \
      .help = "Number of messages or disk operations to affect before the fault ends."}
 #define PROBABILITY_ROW \
     {.name = "probability", \
      .type = DFS_KEY_SHARE, \
      .offset = AT(ppb), \
      .seen = SEEN(ppb_seen), \
+     SIM_DRAWN(40, DFS_SHARE_ONE / 20, DFS_SHARE_ONE / 10 * 8), \
      .help = "Probability that each message or disk operation is affected (default: 1)."}
 #define FACTOR_ROW \
     {.name = "factor", \
@@ -236,6 +237,7 @@ static const struct dfs_keytable trigger_table = {
      .offset = AT(factor), \
      .min = 1, \
      .max = FACTOR_MAX, \
+     SIM_DRAWN(100, 2, 100), \
      .help = "The slowdown factor."}
 #define HOST_ROW HOSTS_ROW("host", hosts, DFS_KEY_REQUIRED, .help = "The affected hosts.")
 
@@ -250,6 +252,7 @@ static const struct dfs_conf_key clock_rows[] = {
      .seen = SEEN(offset_seen),
      .min = -OFFSET_MAX_NS,
      .max = OFFSET_MAX_NS,
+     SIM_DRAWN(100, -20000 * SIM_MS, 20000 * SIM_MS),
      .help = "How far the host's wall clock is shifted from the true time."},
     {.name = "drift_ppm",
      .type = DFS_KEY_COUNT,
@@ -257,6 +260,7 @@ static const struct dfs_conf_key clock_rows[] = {
      .seen = SEEN(drift_seen),
      .min = -500000,
      .max = 500000,
+     SIM_DRAWN(50, -200, 200),
      .help = "Drift of the wall clock and the monotonic clock, in parts per million."},
 };
 static const struct dfs_keytable clock_table = {.name = "clock", SIM_ROWS(clock_rows)};
@@ -267,6 +271,7 @@ static const struct dfs_conf_key rot_rows[] = {
      .type = DFS_KEY_COUNT,
      .offset = AT(blocks),
      .min = 1,
+     SIM_DRAWN(100, 1, 30),
      .help = "Number of block files in which to flip a bit."},
     {.name = "checksums",
      .type = DFS_KEY_FLAG,
@@ -277,7 +282,7 @@ static const struct dfs_conf_key rot_rows[] = {
     {.name = "startup",
      .type = DFS_KEY_FLAG,
      .offset = AT(startup),
-     SIM_NOT_DRAWN("swarm_latent.c adds this key separately, because the server needs time to notice the damage"),
+     SIM_NOT_DRAWN("the operator's `outages` add it, because the server needs time to notice the damage"),
      .help = "Instead, damage what the server's next start must read, even if the file is open: its journal and "
              "metadata checkpoints, its accounts, or its file `marker`."},
     {.name = "undetectable",
@@ -303,7 +308,7 @@ static const struct dfs_conf_key disk_full_rows[] = {
     {.name = "inodes",
      .type = DFS_KEY_FLAG,
      .offset = AT(inodes),
-     SIM_NOT_DRAWN("swarm_partial.c adds this key"),
+     SIM_DRAWN(15, 1, 1),
      .help = "The disk has free bytes, but no free inodes, so only creating a file fails."},
     {.name = "free",
      .type = DFS_KEY_SIZE,
@@ -337,6 +342,7 @@ static const struct dfs_conf_key disk_error_rows[] = {
      .type = DFS_KEY_CHOICE,
      .offset = AT(operation),
      .words = VERB_WORDS,
+     SIM_DRAWN(80, 1, DFS_DISK_FORGET),
      .help = "The operations that fail (default: all)."},
     {.name = "no_space",
      .type = DFS_KEY_FLAG,
@@ -421,6 +427,7 @@ static const struct dfs_conf_key wrong_address_rows[] = {
      .type = DFS_KEY_CHOICE,
      .offset = AT(found),
      .words = "nobody|other_role|other_cluster",
+     SIM_DRAWN(100, SIM_FOUND_NOBODY, SIM_FOUND_OTHER_CLUSTER),
      .help = "What is listening at the wrong address. \"nobody\" (default): nothing. \"other_role\": a different "
              "kind of server in the same cluster. \"other_cluster\": a server of another cluster."},
 };
@@ -467,6 +474,7 @@ static const struct dfs_conf_key delay_rows[] = {
      .offset = AT(by_ns),
      .min = 1,
      .max = SIM_NETWORK_LATENCY_MAX_NS,
+     SIM_DRAWN(100, 10 * SIM_MS, 1500 * SIM_MS),
      .help = "The delay (default: 500ms)."},
 };
 static const struct dfs_keytable delay_table = {.name = "delay", SIM_ROWS(delay_rows)};

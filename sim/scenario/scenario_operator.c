@@ -72,6 +72,22 @@ static const struct dfs_conf_key rows[] = {
      .help =
          "At the end of the run, the simulated operator waits for a minute, and cuts the power if the status has no "
          "problem. It then stops up to this many hosts that are called safe to stop. No operation may fail."},
+    {.name = "heal",
+     .type = DFS_KEY_FLAG,
+     .offset = offsetof(struct sim_operator_words, heal),
+     .default_text = "false",
+     SIM_NOT_DRAWN("it is always set"),
+     .help =
+         "Once the cluster is idle after the workload, the simulated operator ends all faults, gives each failed "
+         "data server an empty disk, finishes an upgrade and removes orphans. The last checks then excuse nothing."},
+    {.name = "outages",
+     .type = DFS_KEY_COUNT,
+     .offset = offsetof(struct sim_operator_words, outages),
+     .max = 100,
+     .default_text = "0",
+     .help =
+         "After `heal`, up to this many hosts that are called safe to stop crash, hang, are cut off or lose a disk. "
+         "Meanwhile every operation must succeed within the time that the settings allow."},
     {.name = "lost_replies",
      .type = DFS_KEY_SHARE,
      .offset = offsetof(struct sim_operator_words, lost_replies_ppb),
@@ -95,7 +111,18 @@ static const struct dfs_conf_key rows[] = {
              "cluster, and shuts down the other data servers."},
 };
 
+static enum dfs_status check(struct dfs_key_reader *reader, const struct dfs_json_node *object, void *base)
+{
+    const struct sim_operator_words *words = base;
+
+    if (words->outages > 0 && !words->heal)
+        return dfs_json_refuse_key(reader->doc, dfs_json_get(reader->doc, object, "outages"), reader->error,
+                                   "needs a cluster without other faults; add \"heal\": true");
+    return DFS_OK;
+}
+
 const struct dfs_keytable sim_operator_table = {
     .name = "operator",
+    .check = check,
     SIM_ROWS(rows),
     .help = "A simulated operator who runs administrative commands. The simulator checks the result of each command."};

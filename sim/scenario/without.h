@@ -45,6 +45,7 @@
     X(mirror) \
     X(status) \
     X(health) \
+    X(service) \
     X(metrics) \
     X(accounts) \
     X(commands) \

@@ -2,9 +2,9 @@
 
 #include "core/base/mem.h"
 #include "core/files/files_internal.h"
+#include "sim/nemesis/heal.h"
 #include "sim/nemesis/lasting.h"
 #include "sim/nemesis/nemesis.h"
-#include "sim/world/exemptions.h"
 
 #include <stdio.h>
 
@@ -229,7 +229,7 @@ bool sim_exercise_finish(struct sim_run *run, struct sim_kernel *const *kernels)
     if (words->exercise + words->bursts > 0 && mounts < 2)
         SIM_NOTHING(run, SIM_OF_WORKLOAD, "exercise",
                     "\"exercise\" and \"bursts\" need two mounts; raise \"mounts\" in \"cluster\"");
-    else if (words->exercise + words->bursts > 0 && !SIM_EXEMPT(run, POSIX_NOT_EXERCISED, !is_healthy(run)))
+    else if (words->exercise + words->bursts > 0 && !sim_unless_healed(run, !is_healthy(run)))
         run_rounds(exercise);
     else if (words->exercise + words->bursts > 0)
         SIM_UNCHECKED(run, "exercise", "\"exercise\" and \"bursts\" were skipped, because of a lasting fault");

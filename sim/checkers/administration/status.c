@@ -147,4 +147,5 @@ static const struct sim_message_hook messages[] = {{DFS_MSG_HEALTH_DONE, SIM_SEN
 const struct sim_checker sim_checker_status = {.name = "status", .hooks = {.messages = messages, .messages_count = 1}};
 const struct sim_checker sim_checker_accounts = {.name = "accounts"};
 const struct sim_checker sim_checker_commands = {.name = "commands"};
+const struct sim_checker sim_checker_service = {.name = "service"};
 const struct sim_checker sim_checker_lifecycle = {.name = "lifecycle"};

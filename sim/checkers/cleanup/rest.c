@@ -24,11 +24,11 @@
 #include "sim/checkers/kept.h"
 #include "sim/replicas/copies.h"
 #include "sim/nemesis/nemesis.h"
-#include "sim/world/exemptions.h"
 #include "sim/replicas/packed.h"
 #include "sim/replicas/shards.h"
 #include "core/meta/copies/conversions.h"
 #include "sim/checkers/unlogged.h"
+#include "sim/nemesis/heal.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -465,10 +465,10 @@ static bool check_block(void *arg, const char *name, const struct sim_file *file
     if (!scan->strict && upload != NULL && upload->is_planned &&
         sim_world_now(scan->run->world) - upload->active_at < young)
         return true;
-    if (SIM_EXEMPT(scan->run, ORPHANS_UNLOGGED, sim_unlogged_has(&scan->state->unlogged, scan->host, &block)))
+    if (sim_unless_healed(scan->run, sim_unlogged_has(&scan->state->unlogged, scan->host, &block)))
         return true;
-    if (SIM_EXEMPT(scan->run, ORPHANS_EARLIER_LEADER,
-                   upload != NULL && scan->may_keep > 0 && is_of_another_start(scan->run, scan->state, upload))) {
+    if (sim_unless_healed(scan->run, upload != NULL && scan->may_keep > 0 &&
+                                         is_of_another_start(scan->run, scan->state, upload))) {
         scan->may_keep--;
         return true;
     }
@@ -550,7 +550,7 @@ static bool orphans_at_rest(struct sim_run *run, void *arg, char *why, size_t ro
     /* If they are not young, waiting does not help: orphans_end reports them. With a long lease, the run ends before
      * they expire. */
     if ((!are_young && !may_still_remove(run, state, scan.host)) ||
-        SIM_EXEMPT(run, ORPHANS_YOUNG, are_young && now + young_ns(run) > end))
+        sim_unless_healed(run, are_young && now + young_ns(run) > end))
         return true;
     state->scanned_at = now;
     dfs_id_print(&scan.first.file, text);

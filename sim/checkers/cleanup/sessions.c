@@ -14,6 +14,7 @@
 #include "core/meta/state/sessions.h"
 #include "sim/checkers/checkers.h"
 #include "sim/checkers/kept.h"
+#include "sim/nemesis/heal.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/replicas/copies.h"
 #include "sim/world/exemptions.h"
@@ -141,7 +142,7 @@ static bool at_rest(struct sim_run *run, void *arg, char *why, size_t room)
         state->waits_since = now;
     (void)snprintf(why, room,
                    "the metadata server still keeps a temporary file version or a reserved file name for a mount");
-    return now >= overdue_at(run, state) || overdue_at(run, state) + DFS_SECONDS > end;
+    return now >= overdue_at(run, state) || sim_unless_healed(run, overdue_at(run, state) + DFS_SECONDS > end);
 }
 
 static void end(struct sim_run *run, void *arg, bool settled)
@@ -150,8 +151,8 @@ static void end(struct sim_run *run, void *arg, bool settled)
     const struct meta_version *version = settled ? leftover(run) : NULL;
     char path[DFS_PATH_BYTES_MAX];
 
-    if (version == NULL || SIM_EXEMPT(run, SESSIONS_TOO_EARLY,
-                                      state->waits_since == 0 || sim_world_now(run->world) < overdue_at(run, state)))
+    if (version == NULL ||
+        sim_unless_healed(run, state->waits_since == 0 || sim_world_now(run->world) < overdue_at(run, state)))
         return;
     const struct meta_namespace *ns = sim_cluster_meta(run->cluster)->ns;
     const size_t bytes = meta_path_write(ns, meta_version_path(ns, version), path);

@@ -17,7 +17,7 @@
 #include "sim/world/settings.h"
 #include "sim/replicas/packed.h"
 #include "sim/checkers/durability/shards.h"
-#include "core/data/data_internal.h"
+#include "sim/nemesis/heal.h"
 
 static void on_block_data(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
 {
@@ -49,6 +49,12 @@ static void on_block_data(struct sim_run *run, void *arg, const struct sim_seen 
                           message->bulk_bytes - at);
 }
 
+/* Healing gives up the files that only a replaced journal has. */
+static bool is_kept(const struct sim_run *run, const struct sim_version *version)
+{
+    return sim_copies_are_kept(run, version) && (version->committed || !sim_is_healed(run));
+}
+
 /* A good copy of a file may leave a disk only while as many others as wanted are on members. There are two exceptions:
  * its server has read it and found it damaged, or has written another copy in its place. */
 static void check_removal(struct sim_run *run, const struct sim_disk_event *event, struct dfs_block_id id)
@@ -60,7 +66,7 @@ static void check_removal(struct sim_run *run, const struct sim_disk_event *even
     if (block != NULL && block->whole != NULL)
         id = block->whole->id;
     const uint32_t wanted = block != NULL && block->whole != NULL ? 1 : sim_copies_least(run, &id);
-    const struct sim_version *version = block == NULL ? NULL : sim_copies_owner(run, &id, sim_copies_are_kept);
+    const struct sim_version *version = block == NULL ? NULL : sim_copies_owner(run, &id, is_kept);
     const char *checker =
         version == NULL || dfs_id_equal(&version->file, &id.file) ? "copies" : sim_checker_references.name;
 
@@ -100,10 +106,7 @@ struct packed_look {
 /* A write whose sync has failed is rejected, so the next pack omits its record. */
 static bool was_rejected(const struct packed_look *look, const struct dfs_block_id *id)
 {
-    const struct dfs_data *server = sim_host_machine(look->event->host);
-
-    return look->has_failed_writes && look->event->done->verb == DFS_DISK_PUBLISH &&
-           data_block_find(&server->store.index, id) == NULL;
+    return look->event->done->verb == DFS_DISK_PUBLISH && sim_packed_is_doubtful(look->event->disk, id);
 }
 
 static void on_packed_change(void *arg, const struct dfs_block_id *block, enum sim_packed_change change)
@@ -137,6 +140,7 @@ static void on_disk_done(struct sim_run *run, void *arg, const struct sim_disk_e
 
     if (event->done->status == DFS_IO)
         sim_host_set_add(arg, data);
+    sim_packed_note_done(event->disk, event->done);
     sim_packed_changes(event->disk, sim_host_lives(event->host), is_done ? on_packed_change : NULL,
                        &(struct packed_look){run, event, sim_host_set_has(arg, data)});
 }
@@ -254,7 +258,8 @@ static void end(struct sim_run *run, void *arg, bool settled)
     sim_copies_look(run, NULL, &count);
     /* The count leaves out three cases: blocks that are lost (acked_data reports them), copies on servers in
      * maintenance, and copies whose rot no read has found yet. */
-    (void)SIM_EXEMPT(run, COPIES_DAMAGE_UNREAD, count.unread > 0);
+    if (!sim_unless_healed(run, count.unread > 0) && !sim_copies_has_forged(run))
+        count.missing += count.unread;
     if (count.missing > 0)
         sim_run_violation(run, "copies", NULL,
                           "at the end of the run, %llu of %llu blocks are still under-replicated; "

@@ -13,8 +13,8 @@
 #include "sim/replicas/copies.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/world/settings.h"
-#include "sim/world/exemptions.h"
 #include "sim/checkers/unlogged.h"
+#include "sim/nemesis/heal.h"
 
 #include <stdio.h>
 
@@ -70,7 +70,7 @@ static bool may_be_forgotten(const struct sim_run *run, const struct sim_version
 static bool may_be_needed(const struct sim_run *run, const struct sim_version *version)
 {
     return !version->removed || !version->committed || version->snapshots > 0 ||
-           sim_kept_for_lapsed(run, &version->file) ||
+           sim_kept_for_lapsed(run, &version->file) || sim_kept_for_backup(run, &version->file) ||
            sim_world_now(run->world) - dfs_time_max(version->removed_at, version->unpinned_at) < patience(run);
 }
 
@@ -105,12 +105,12 @@ static void on_shared(void *arg, const struct sim_block *block)
         if (!sim_host_set_has(&active, 2 + i) || since == DFS_NEVER ||
             sim_world_now(left->run->world) - since < patience(left->run) || !sim_copies_has(left->run, i, block))
             continue;
-        if (SIM_EXEMPT(left->run, REFERENCES_UNLOGGED,
-                       sim_unlogged_has(&left->state->unlogged, left->run->cluster->data[i].host, &block->id)))
+        if (sim_unless_healed(left->run,
+                              sim_unlogged_has(&left->state->unlogged, left->run->cluster->data[i].host, &block->id)))
             continue;
         const bool has_missed_it = left->may_keep[i] > 0 && (is_forgotten || came_late(left->run, block, since));
 
-        if (SIM_EXEMPT(left->run, REFERENCES_EARLIER_LEADER, SIM_MARK(left->run, DELETION_MISSED, has_missed_it)))
+        if (sim_unless_healed(left->run, SIM_MARK(left->run, DELETION_MISSED, has_missed_it)))
             left->may_keep[i]--;
         else
             left->first = left->count++ == 0 ? block : left->first;

@@ -6,10 +6,10 @@
  * A domain counts only if it has an eligible server: ACTIVE, without a fault, and with half of its disk free.
  */
 #include "sim/checkers/checkers.h"
+#include "sim/nemesis/heal.h"
 #include "sim/replicas/copies.h"
 #include "sim/replicas/forged.h"
 #include "sim/nemesis/nemesis.h"
-#include "sim/world/exemptions.h"
 #include "sim/replicas/shards.h"
 
 #include <stdio.h>
@@ -241,7 +241,7 @@ static bool at_rest(struct sim_run *run, void *arg, char *why, size_t room)
     const dfs_time_ns end =
         sim_run_world_time(run, (dfs_time_ns)(run->scenario->duration_ns + run->scenario->settle_ns));
 
-    if (!is_judged(run) || SIM_EXEMPT(run, ZONES_STILL_MOVING, now + SCAN_AGAIN_NS >= end))
+    if (!is_judged(run) || sim_unless_healed(run, now + SCAN_AGAIN_NS >= end))
         return true;
     if (now >= state->scan_at) {
         scan(run, state);

@@ -17,6 +17,7 @@
 #include "sim/world/exemptions.h"
 #include "sim/replicas/shards.h"
 #include "core/base/minmax.h"
+#include "sim/nemesis/heal.h"
 
 #define NOTICE_NS (60 * DFS_SECONDS)
 
@@ -204,8 +205,7 @@ static void survey_block(void *arg, const struct sim_version *version, const str
     for (uint64_t places = copies->places; places != 0; places &= places - 1)
         usable += !sim_host_set_has(&survey->unusable, block->holders[__builtin_ctzll(places)].data);
     usable = (uint32_t)dfs_max(usable, sim_shards_as_replicas(sim_shards_on(survey->run, block, &survey->usable)));
-    if (usable < survey->least &&
-        !SIM_EXEMPT(survey->run, HEALTH_DAMAGE_UNREAD, sim_copies_was_taken(survey->run, block)))
+    if (usable < survey->least && !sim_unless_healed(survey->run, sim_copies_was_taken(survey->run, block)))
         survey->least = usable;
 }
 

@@ -139,6 +139,10 @@ static void faults_must_meet_coded_blocks(void **state)
     REPORTS(CODING("1s", LATE), PASS, "coded blocks: 1", "label coded", "with 6 of 6 shards intact");
     REPORTS(CODING("8s", EARLY LATE), PASS, "unchecked    fault 2 (line 1, crash) met no coded block");
     REPORTS(CODING("1s", ",{'at':'18s','crash':'d1'}"), "5 of 6 shards intact");
+    REPORTS("'cluster':{'data':7,'hosts':[{'host':'d7','joins':'15s'}],'config':{'erasure_after':'1s'}},"
+            "'workload':[{'at':'1s','put':'cold','size':'500KB'}],'expect':[{'coded':'all','by':'14s'}],"
+            "'faults':[{'at':'2s','storage':'coded'},{'at':'18s','crash':'d7','for':'1s'}]",
+            VACUOUS, "coded blocks: 0");
     REPORTS(CODING("8s", "") ",'expect':[{'coded':'cold','by':'5s'}]", FAIL, "0 of 1 blocks were coded at 5.000 s");
     REPORTS(CODING("1s", "") ",'expect':[{'coded':'all','by':'18s'}]", PASS, "1 of 1 blocks were coded");
     REPORTS(CODING("1s", "") ",'expect':[{'coded':'other','by':'18s'}]", FAIL, "no block had been stored");
@@ -226,6 +230,50 @@ static void features_that_no_fault_meets_are_vacuous(void **state)
             VACUOUS, "d2 was not upgraded");
 }
 
+static void faults_must_meet_the_workload(void **state)
+{
+#define PAUSED(fault) \
+    CLUSTER("'metadata':3") \
+    "'workload':[{'at':'3s','repeat':'1s','until':'4s','put':'f{n}'},{'at':'15s','repeat':'1s','put':'g{n}'}]," \
+    "'faults':[{'at':'5s'," fault "}],'expect':[{'operations':'put','within':'1s'}]"
+#define STEPS(fault) "'s3':{'steps':[{'at':'2s','put':'k'}]},'faults':[{'at':'5s','for':'1s','crash':'" fault "'}]"
+    (void)state;
+    REPORTS(PAUSED("'crash':'leader'"), VACUOUS, "no put was attempted during fault 1");
+    REPORTS(CLUSTER("'metadata':3") WRITES "'faults':[{'at':'5s','hand_over':'meta'}]", VACUOUS, "already the leader");
+    REPORTS(CLUSTER("'metadata':3") WRITES "'faults':[{'at':'5s','hand_over':'meta2'}]", PASS);
+    REPORTS(WRITES "'faults':[{'at':'5s','crash':'c2','for':'1s'}]", VACUOUS, "that no step or request uses");
+    REPORTS(STEPS("g2"), VACUOUS, "that no step or request uses");
+    REPORTS(STEPS("d1"), "unchecked    all S3 steps were sent before the first fault");
+}
+
+static void operations_end_in_time(void **state)
+{
+#define IN_TIME(fault) \
+    CLUSTER("'metadata':3") \
+    WRITES "'faults':[{'at':'4s','for':'14s'," fault "}]," \
+           "'expect':[{'operations':'put','in_time':true}]"
+    (void)state;
+    REPORTS(IN_TIME("'crash':'leader'"), PASS, "put succeeded in time");
+    REPORTS(IN_TIME("'pause':'d1'"), PASS);
+    REPORTS(IN_TIME("'pause':['meta','meta2']"), FAIL);
+}
+
+static void healing_leaves_nothing_to_excuse(void **state)
+{
+#define FULL(admin) \
+    "'workload':[" PUT "],'faults':[{'at':'3s','disk_full':'meta'}],'operator':{'snapshots':'500ms'" admin "}," \
+    "'expect':[{'verified':'all'}]"
+    (void)state;
+    REPORTS(FULL(""), PASS, "exemptions   rest.unhealed, health.metadata_fault");
+    REPORTS(FULL(",'heal':true"), PASS, "exemptions   health.metadata_fault\n");
+    REPORTS(CLUSTER("'metadata':3") "'workload':[" PUT "],'operator':{'heal':true,'outages':3},"
+                                    "'expect':[{'verified':'all'}]",
+            PASS);
+    REPORTS(CLUSTER("'replication':1") "'workload':[" PUT "],'operator':{'heal':true,'outages':1}",
+            "no host was called safe to stop");
+    refuses("'operator':{'outages':1}", "heal");
+}
+
 static void machines_may_name_shared_hosts(void **state)
 {
 #define SHARED(hosts) "'cluster':{'data':6,'servers_per_host':2,'hosts':[{'host':" hosts ",'machine':'a'}]},"
@@ -248,6 +296,9 @@ int main(void)
         cmocka_unit_test(times_after_the_end_are_refused),
         cmocka_unit_test(keys_without_effect_are_refused),
         cmocka_unit_test(features_that_no_fault_meets_are_vacuous),
+        cmocka_unit_test(faults_must_meet_the_workload),
+        cmocka_unit_test(operations_end_in_time),
+        cmocka_unit_test(healing_leaves_nothing_to_excuse),
         cmocka_unit_test(machines_may_name_shared_hosts),
     };
 
