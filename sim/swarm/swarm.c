@@ -4,18 +4,6 @@
 #include "core/base/hash.h"
 #include "core/base/mem.h"
 #include "sim/scenario/scenario_write.h"
-#include "sim/swarm/swarm_control.h"
-#include "sim/swarm/swarm_features.h"
-#include "sim/swarm/swarm_handovers.h"
-#include "sim/swarm/swarm_latent.h"
-#include "sim/swarm/swarm_operations.h"
-#include "sim/swarm/swarm_pages.h"
-#include "sim/swarm/swarm_partial.h"
-#include "sim/swarm/swarm_s3.h"
-#include "sim/swarm/swarm_packs.h"
-#include "sim/swarm/swarm_stream.h"
-#include "sim/swarm/swarm_erasure.h"
-#include "sim/swarm/swarm_upgrade.h"
 #include "core/wire/message.h"
 
 #include <stdio.h>
@@ -44,30 +32,16 @@
 /* With fewer uploads at a time, a backlog builds up, and a delayed duplicate request can block all for a lease. */
 #define UPLOADS_FEW 4
 
-/* Percentage of seeds with uploads beside the random mix. */
-#define STEPS_PERCENT 15
-
-/* Percentages of seeds whose clients append to files, and move folders. */
-#define APPEND_PERCENT 40
-#define FOLDERS_PERCENT 25
-
-/* Percentage of seeds with programs on mounts. */
-#define PROGRAMS_PERCENT 10
-
-/* Percentage of those in which processes also make random system calls. */
-#define CALLS_PERCENT 50
-
-/* Percentage of the hosts with properties of their own that are no data servers. */
-#define OTHERS_PERCENT 25
-
 /* Percentage of seeds whose clients seal what they store. What the cluster holds at the beginning is not sealed. */
 #define SEALED_PERCENT 15
 
-/* Percentage of seeds that lose more servers than the copies allow. */
-#define BEYOND_PERCENT 10
-
-#define REBOOTS_PERCENT 80
 #define AIMED_PERCENT 50
+#define VICTIM_PERCENT 60
+#define OUTAGES_PERCENT 90
+#define REBOOTS_PERCENT 10
+#define EXTERNAL_PERCENT 25 /* of the seeds with etcd */
+#define TINY_LOGS_PERCENT 90
+#define LOG_BYTES_MIN 16384
 
 /* Some incidents then need another `ack`, and some seeds are upgrades. That leaves over half with the default. */
 #define DEFAULT_PERCENT 86
@@ -83,9 +57,6 @@
 /* The other seeds have three. Some incidents then need a single metadata server. */
 #define ONE_METADATA_PERCENT 26
 #define TWO_METADATA_PERCENT 12
-
-/* Of the broad seeds. The operator's final writes are expensive, and aimed seeds have them too. */
-#define FINAL_WRITES_PERCENT 15
 
 /* A run is stuck if its outstanding work has not shrunk for this long. */
 #define STUCK_NS S(600)
@@ -131,18 +102,17 @@ void sim_swarm_bounds(const struct swarm *swarm, const char *prefix, uint32_t on
     }
 }
 
-/* Sets what must not be arbitrary: the plan of the faults relies on it, and seeds would take too long. */
+/* Sets what must not be arbitrary, because seeds would take too long. */
 static void limits(const struct swarm *swarm, struct dfs_settings *settings)
 {
     const struct dfs_settings before = *settings;
     struct dfs_settings_conflict conflict;
 
-    /* The plan expects a repair within seconds. */
     settings->repair_bandwidth_bytes_per_s =
         chance(swarm, DRAW_LIMITS, 0, 15) ? 1000000 * between(swarm, DRAW_LIMITS, 1, 20, 100) : 0;
     if (chance(swarm, DRAW_LIMITS, 2, 50))
         settings->upload_lease_ns = S(1) * between(swarm, DRAW_LIMITS, 3, 4, 15);
-    if (chance(swarm, DRAW_LIMITS, 4, 50) || swarm->beyond) {
+    if (chance(swarm, DRAW_LIMITS, 4, 50)) {
         settings->request_timeout_ns = S(1) * between(swarm, DRAW_LIMITS, 5, 5, 8);
         settings->hop_timeout_ns = MS(100) * between(swarm, DRAW_LIMITS, 8, 5, 40);
         settings->connect_timeout_ns = MS(100) * between(swarm, DRAW_LIMITS, 9, 5, 30);
@@ -157,6 +127,7 @@ static void cluster(struct swarm *swarm)
 {
     struct sim_cluster_words *words = &swarm->scenario->cluster;
     struct dfs_settings *settings = &words->settings;
+    const int64_t usual_log_bytes = words->bounds.data_log_bytes;
     struct dfs_settings_conflict conflict;
 
     settings->scrypt_n = 16;
@@ -171,7 +142,7 @@ static void cluster(struct swarm *swarm)
     settings->repair_grace_ns = MS(500) * between(swarm, DRAW_CLUSTER, 1, 0, 5);
     settings->maintenance_ns = S(1) * between(swarm, DRAW_CLUSTER, 2, 0, 10);
     limits(swarm, settings);
-    if (chance(swarm, DRAW_SEALED, 0, SEALED_PERCENT))
+    if (chance(swarm, DRAW_CLUSTER, 6, SEALED_PERCENT))
         settings->data_transport = DFS_SETTING_DATA_TRANSPORT_SEALED;
     sim_swarm_bounds(swarm, "", BOUND_ONE_IN);
     if (chance(swarm, DRAW_CLUSTER, 5, SMALL_BLOCKS_PERCENT))
@@ -182,15 +153,11 @@ static void cluster(struct swarm *swarm)
     words->replication_seen = true;
     settings->replication = words->replication;
     words->data = words->replication + between(swarm, DRAW_CLUSTER, 4, 1, 4);
-    if (words->sites == 1)
-        swarm->scenario->between_sites = (struct sim_network){.loss_seen = false};
+    if (words->bounds.data_log_bytes == usual_log_bytes && chance(swarm, DRAW_CLUSTER, 7, TINY_LOGS_PERCENT))
+        words->bounds.data_log_bytes = LOG_BYTES_MIN << between(swarm, DRAW_CLUSTER, 8, 0, 3);
     const enum dfs_status status = dfs_settings_check(settings, 0, &conflict);
 
     DFS_ASSERT(status == DFS_OK);
-    swarm->interval_ns = settings->heartbeat_interval_ns;
-    swarm->recovery_ns = 3 * swarm->interval_ns + settings->repair_grace_ns + S(3);
-    swarm->data = (uint32_t)words->data;
-    swarm->replication = swarm->width = (uint32_t)words->replication;
 }
 
 /* The alternatives to the defaults that an administrator can choose. */
@@ -215,69 +182,6 @@ static void choices(const struct swarm *swarm)
     words->block_files = chance(swarm, DRAW_CHOICES, BLOCK_FILES, CHOICE_PERCENT);
 }
 
-/* An upload that is acknowledged by a quorum may have no other replicas yet. */
-static void keep_quorums_alive(const struct swarm *swarm)
-{
-    struct sim_scenario *scenario = swarm->scenario;
-
-    if (swarm->beyond || swarm->gone <= swarm->replication / 2)
-        return;
-    scenario->cluster.settings.ack = DFS_SETTING_ACK_ALL;
-    for (size_t i = 0; i < scenario->works_count; i++)
-        scenario->works[i].ack = 0;
-}
-
-/* A hard mount would wait forever for a lost block, or for enough servers to write to. */
-static void keep_mounts_moving(const struct swarm *swarm)
-{
-    if (swarm->beyond || swarm->data < swarm->gone + swarm->replication)
-        swarm->scenario->cluster.mount.hard = false;
-}
-
-/* Uploads of one or all clients that may come again and again. */
-static void steps(struct swarm *swarm)
-{
-    struct sim_work *step = sim_scenario_work(swarm->scenario);
-
-    sim_swarm_rows(swarm, swarm_entries("workload"), 0, step);
-    step->kind = SIM_OP_PUT;
-    step->at_ns = MS(10) * between(swarm, DRAW_STEP, 1, 0, 900);
-    (void)snprintf(step->path, sizeof step->path, "steps/{client}/{n}");
-    sim_host_refs_add(&step->clients, chance(swarm, DRAW_STEP, 2, 50) ? SIM_HOST_ALL_CLIENTS : SIM_HOST_CLIENT, 0);
-    if (step->repeat.every_ns == 0)
-        step->repeat = (struct sim_repeat){0};
-}
-
-/* Folders are moved while files are stored in them. There are few of both, so that clients meet. */
-static void folders(const struct swarm *swarm, struct sim_work *mix)
-{
-    static const enum sim_operation_kind kinds[] = {SIM_OP_MKDIR, SIM_OP_RMDIR,      SIM_OP_RENAME,
-                                                    SIM_OP_LINK,  SIM_OP_ATTRIBUTES, SIM_OP_READ_FOLDER};
-
-    mix->folders = between(swarm, DRAW_FOLDERS, 0, 1, 4);
-    mix->paths = between(swarm, DRAW_FOLDERS, 1, 1, 6);
-    mix->in_folder = chance(swarm, DRAW_FOLDERS, 2, 50);
-    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++)
-        mix->weights[kinds[i]] = between(swarm, DRAW_FOLDERS, 4 + i, 0, 2);
-    mix->weights[SIM_OP_RENAME]++;
-    mix->weights[SIM_OP_MKDIR]++;
-    mix->weights[SIM_OP_PUT] = 10;
-}
-
-/* Programs share a few files through mounts. */
-static void programs(const struct swarm *swarm, struct sim_work *mix)
-{
-    struct sim_cluster_words *cluster = &swarm->scenario->cluster;
-
-    cluster->mounts = between(swarm, DRAW_PROGRAMS, 0, 1, cluster->clients);
-    mix->paths = between(swarm, DRAW_PROGRAMS, 1, 1, 3);
-    for (unsigned kind = SIM_OP_PROGRAMS; kind < SIM_OP_CALLS; kind++)
-        mix->weights[kind] = between(swarm, DRAW_PROGRAMS, 2 + kind, 0, 3);
-    mix->weights[SIM_OP_READ] += 3;
-    if (chance(swarm, DRAW_CALLS, 0, CALLS_PERCENT))
-        mix->weights[SIM_OP_CALLS] = between(swarm, DRAW_CALLS, 1, 4, 12);
-}
-
 struct sim_work *sim_swarm_step(struct swarm *swarm, enum sim_operation_kind kind, int64_t at_ns, const char *path)
 {
     struct sim_work *step = sim_scenario_work(swarm->scenario);
@@ -291,86 +195,34 @@ struct sim_work *sim_swarm_step(struct swarm *swarm, enum sim_operation_kind kin
     return step;
 }
 
-static void workload(struct swarm *swarm)
+void sim_swarm_holds_nothing(struct swarm *swarm)
 {
-    struct sim_scenario *scenario = swarm->scenario;
-    struct sim_work *mix = sim_scenario_work(scenario);
+    struct sim_holds_words *holds = &swarm->scenario->cluster.holds;
 
-    mix->is_mix = true;
-    mix->from_ns = 0;
-    mix->to_ns = scenario->duration_ns;
-    mix->clients.count = 0;
-    sim_host_refs_add(&mix->clients, SIM_HOST_ALL_CLIENTS, 0);
-    mix->rate_millionths = 1000000 * between(swarm, DRAW_WORK, 0, 2, 6);
-    mix->paths = between(swarm, DRAW_WORK, 1, 3, 40);
-    mix->size = (struct dfs_spread){
-        .low = 0, .high = 1000 * between(swarm, DRAW_WORK, 2, 4, chance(swarm, DRAW_WORK, 10, 30) ? 120 : 20)};
-    mix->size_seen = true;
-    memset(mix->weights, 0, sizeof mix->weights);
-    mix->weights[SIM_OP_PUT] = 5;
-    mix->weights[SIM_OP_GET] = 4;
-    mix->weights[SIM_OP_STAT] = between(swarm, DRAW_WORK, 8, 0, 2);
-    mix->weights[SIM_OP_LOGIN] = chance(swarm, DRAW_WORK, 9, 10);
-    mix->weights[SIM_OP_RANGE_GET] = between(swarm, DRAW_WORK, 3, 0, 1);
-    mix->weights[SIM_OP_LIST] = between(swarm, DRAW_WORK, 4, 0, 1);
-    mix->weights[SIM_OP_MOVE] = between(swarm, DRAW_WORK, 5, 0, 1);
-    mix->weights[SIM_OP_REMOVE] = between(swarm, DRAW_WORK, 6, 0, 1);
-    mix->weights[SIM_OP_ABORT_PUT] = chance(swarm, DRAW_WORK, 7, 30);
-    mix->weights[SIM_OP_APPEND] = chance(swarm, DRAW_FOLDERS, 20, APPEND_PERCENT);
-    if (chance(swarm, DRAW_FOLDERS, 21, FOLDERS_PERCENT))
-        folders(swarm, mix);
-    if (chance(swarm, DRAW_PROGRAMS, 100, PROGRAMS_PERCENT))
-        programs(swarm, mix);
-    const bool in_folder = mix->in_folder; /* adding a step may reallocate `mix` */
-
-    if (in_folder)
-        (void)sim_swarm_step(swarm, SIM_OP_MKDIR, 0, "mix/f0");
-    if (in_folder || swarm->beyond) /* the mix may store nothing */
-        (void)sim_swarm_step(swarm, SIM_OP_PUT, 0, "first");
-    if (chance(swarm, DRAW_STEP, 0, STEPS_PERCENT))
-        steps(swarm);
+    *holds = (struct sim_holds_words){.files = 0};
+    dfs_keytable_defaults(dfs_keytable_find(sim_scenario_part("cluster"), "holds")->table, holds);
 }
 
-/* Hosts that are not like the others --------------------------------------------------------------------------------------- */
-
-/* Whether a data server may join later: the others must be enough for all copies until then, whoever else fails. */
-static bool may_be_late(const struct swarm *swarm, uint32_t host, uint32_t late)
+void sim_swarm_allow_losses(struct swarm *swarm)
 {
-    for (uint32_t i = 0; i < swarm->windows_count; i++) {
-        if (swarm->windows[i].host == host)
-            return false;
+    for (size_t i = 0; i < swarm->scenario->expects_count; i++) {
+        if (swarm->scenario->expects[i].kind == SIM_EXPECT_LOST)
+            return;
     }
-    return !swarm->beyond && swarm->data > swarm->replication + swarm->windows_count + late;
+    struct sim_expect *lost = sim_scenario_expect(swarm->scenario);
+
+    lost->kind = SIM_EXPECT_LOST;
+    lost->at_least_seen = true;
 }
 
-/* Says whom the drawn entries of `hosts` are about. The faults must be known: a day may change the number of servers. */
-static void unlike_hosts(struct swarm *swarm)
+void sim_swarm_prefer_one_metadata(struct swarm *swarm)
 {
-    struct sim_cluster_words *words = &swarm->scenario->cluster;
-    uint32_t late = 0;
+    struct sim_cluster_words *cluster = &swarm->scenario->cluster;
 
-    for (size_t i = 0; i < words->owns_count; i++) {
-        struct sim_own *own = &words->owns[i];
-        const uint32_t host = (uint32_t)between(swarm, DRAW_UNLIKE, 4 * i, 0, swarm->data - 1);
-
-        if (chance(swarm, DRAW_UNLIKE, 4 * i + 1, OTHERS_PERCENT)) { /* they have a port and a place */
-            const uint32_t other = host % (2 + (uint32_t)words->clients);
-
-            *own = (struct sim_own){.bandwidth_bytes_per_s = own->bandwidth_bytes_per_s};
-            sim_host_refs_add_number(&own->hosts, sim_scenario_hosts(swarm->scenario),
-                                     other < 2 ? other : swarm->data + other);
-        } else {
-            sim_host_refs_add(&own->hosts, SIM_HOST_DATA, host);
-        }
-        own->zone_seen = chance(swarm, DRAW_UNLIKE, 4 * i + 2, 50);
-        own->zone =
-            (struct sim_host_ref){SIM_HOST_ZONE, (uint16_t)between(swarm, DRAW_UNLIKE, 4 * i + 3, 0, words->zones - 1)};
-        if (own->joins_seen && !may_be_late(swarm, host, late)) {
-            own->joins_seen = false;
-            own->joins_ns = 0;
-        }
-        late += own->joins_seen;
-    }
+    if (swarm->metadata_given > 0)
+        return;
+    cluster->metadata = cluster->auth = 1;
+    cluster->colocated = false;
 }
 
 /* The scenario ------------------------------------------------------------------------------------------------------------ */
@@ -380,9 +232,9 @@ static void allow_for_operator(struct sim_scenario *scenario)
 {
     const struct sim_operator_words *admin = &scenario->admin;
     struct sim_bounds *bounds = &scenario->cluster.bounds;
+    const int64_t steps = admin->commands + admin->quotas + admin->lifecycle + admin->outages + admin->reboots;
 
-    if (admin->commands + admin->quotas + admin->lifecycle + admin->status_ns + admin->accounts_ns + admin->shutdown ==
-        0)
+    if (steps + admin->status_ns + admin->accounts_ns + admin->shutdown == 0)
         return;
     raise_to(&bounds->data_writes, WRITES_FEW);
     raise_to(&bounds->meta_uploads, UPLOADS_FEW);
@@ -391,48 +243,11 @@ static void allow_for_operator(struct sim_scenario *scenario)
         raise_to(&scenario->cluster.settings.inventory_page, WAN_INVENTORY_PAGE_MIN);
 }
 
-static void broad(struct swarm *swarm)
-{
-    struct sim_operator_words *admin = &swarm->scenario->admin;
-
-    if (!chance(swarm, DRAW_TOPIC, 1, FINAL_WRITES_PERCENT))
-        admin->commands = admin->quotas = admin->lifecycle = 0;
-    if (admin->lifecycle == 0)
-        admin->lifecycle_acls = 0;
-    workload(swarm);
-    sim_swarm_erasure(swarm);
-    if ((!swarm->has_shards && sim_swarm_disputes(swarm)) || sim_swarm_power_cuts(swarm)) {
-        unlike_hosts(swarm);
-        return;
-    }
-    sim_swarm_async(swarm);
-    if (sim_swarm_latent(swarm)) {
-        unlike_hosts(swarm);
-        return;
-    }
-    if (swarm->beyond)
-        sim_swarm_faults_beyond(swarm);
-    else if (!sim_swarm_forged(swarm) && !sim_swarm_partial(swarm) && !sim_swarm_obstructed(swarm))
-        sim_swarm_faults(swarm);
-    keep_quorums_alive(swarm);
-    keep_mounts_moving(swarm);
-    unlike_hosts(swarm);
-    sim_swarm_auth(swarm);
-    if (!swarm->has_shards)
-        sim_swarm_features(swarm);
-    sim_swarm_control(swarm);
-    sim_swarm_s3(swarm);
-    sim_swarm_trees(swarm);
-    sim_swarm_pages(swarm);
-    sim_swarm_metadata(swarm);
-    sim_swarm_fast_disks(swarm);
-}
-
 /* A server that keeps less room than a mount can queue would refuse acknowledged changes. */
 static void allow_for_queues(struct sim_scenario *scenario)
 {
     struct sim_cluster_words *cluster = &scenario->cluster;
-    const bool operator_has_mounts = scenario->admin.lifecycle > 0;
+    const bool operator_has_mounts = scenario->admin.lifecycle + scenario->admin.outages > 0;
 
     if (!operator_has_mounts && sim_scenario_mounts(scenario) == 0)
         return;
@@ -459,29 +274,38 @@ static uint32_t metadata_servers(const struct swarm *swarm)
 void sim_swarm_words(uint64_t seed, uint32_t metadata, struct sim_scenario *scenario)
 {
     struct swarm swarm = {.scenario = scenario, .key = sim_mix(seed, UINT64_C(0x7377617266))};
-    const bool is_aimed = chance(&swarm, DRAW_TOPIC, 0, AIMED_PERCENT);
 
     swarm.is_default = chance(&swarm, DRAW_CHOICES, 0, DEFAULT_PERCENT);
+    swarm.has_victim = chance(&swarm, DRAW_TOPIC, 1, VICTIM_PERCENT);
     swarm.metadata_given = metadata;
-    swarm.metadata = metadata > 0 ? metadata : metadata_servers(&swarm);
-    swarm.beyond = !is_aimed && chance(&swarm, DRAW_BEYOND, 0, BEYOND_PERCENT);
     sim_scenario_init(scenario);
     sim_swarm_name(seed, scenario);
     scenario->duration_ns = S(20);
     scenario->settle_ns = STUCK_NS;
     scenario->settle_restarts = true;
     sim_swarm_rows(&swarm, &sim_scenario_table, 0, scenario);
+    scenario->cluster.metadata = metadata > 0 ? metadata : metadata_servers(&swarm);
+    scenario->admin.heal = true;
+    if (chance(&swarm, DRAW_TOPIC, 2, OUTAGES_PERCENT))
+        scenario->admin.outages = between(&swarm, DRAW_TOPIC, 3, 1, 3);
+    if (chance(&swarm, DRAW_TOPIC, 4, REBOOTS_PERCENT))
+        scenario->admin.reboots = between(&swarm, DRAW_TOPIC, 5, 1, 2);
     cluster(&swarm);
     choices(&swarm);
-    (is_aimed ? sim_swarm_aimed : broad)(&swarm);
+    (chance(&swarm, DRAW_TOPIC, 0, AIMED_PERCENT) ? sim_swarm_aimed : sim_swarm_broad)(&swarm);
     sim_swarm_handovers(&swarm);
-    sim_swarm_packs(&swarm);
     sim_swarm_stream(&swarm);
     sim_swarm_upgrade(&swarm);
+    if (scenario->cluster.metadata > 1 && chance(&swarm, DRAW_TOPIC, 6, EXTERNAL_PERCENT))
+        scenario->cluster.journal.external = true;
+    if (scenario->cluster.sites == 1)
+        scenario->between_sites = (struct sim_network){.loss_seen = false};
+    if (scenario->cluster.metadata == 1 && scenario->cluster.data < 3 * scenario->cluster.servers_per_host)
+        scenario->admin.outages = scenario->admin.reboots = 0; /* no host is safe to stop */
+    if (scenario->cluster.bounds.data_peers_out < scenario->cluster.data)
+        scenario->admin.outages = scenario->admin.reboots = 0; /* a dead peer could occupy the last connection */
     allow_for_queues(scenario);
     allow_for_operator(scenario);
-    if (chance(&swarm, DRAW_TOPIC, 2, REBOOTS_PERCENT))
-        scenario->admin.reboots = between(&swarm, DRAW_TOPIC, 3, 1, 3);
 }
 
 /* A run does not have to explain why a drawn fault or step had no effect: only entries with a line must have one. */

@@ -2,27 +2,16 @@
  * swarm_aimed.c - seeds that test one subsystem: a small cluster, a few busy seconds with tiny files, and a storm on
  * that subsystem's state machines and messages.
  */
+#include "sim/swarm/swarm_internal.h"
+
 #include "core/meta/failover/servers.h"
 #include "core/wire/message.h"
-#include "sim/swarm/swarm_backups.h"
-#include "sim/swarm/swarm_control.h"
-#include "sim/swarm/swarm_features.h"
-#include "sim/swarm/swarm_hosts.h"
-#include "sim/swarm/swarm_mounts.h"
-#include "sim/swarm/swarm_operations.h"
-#include "sim/swarm/swarm_s3.h"
-#include "sim/swarm/swarm_storm.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #define BUSY_NS S(6)
 #define OP(NAME) (UINT64_C(1) << SIM_OP_##NAME)
-
-static struct sim_scenario *scenario_of(const struct storm *storm)
-{
-    return storm->swarm->scenario;
-}
 
 /* Has all kinds in `always`, and a random subset of `sometimes`: one kind can undo the state that another needs. */
 static struct sim_work *add_mix(struct storm *storm, int64_t rate, uint64_t always, uint64_t sometimes)
@@ -54,7 +43,7 @@ static void outdate_transfers(struct storm *storm)
     sim_host_refs_add(&delay->from, SIM_HOST_ALL, 0);
     struct sim_fault *crash = sim_swarm_fault(storm->swarm, SIM_FAULT_CRASH, S(2), S(2) + eviction_ns);
 
-    for (int64_t i = roll(storm, 1, storm->swarm->replication); i > 0; i--)
+    for (int64_t i = roll(storm, 1, scenario_of(storm)->cluster.replication); i > 0; i--)
         sim_host_refs_add(&crash->hosts, SIM_HOST_DATA, (uint32_t)i);
     raise_to(&scenario_of(storm)->duration_ns, S(5) + eviction_ns);
 }
@@ -146,7 +135,7 @@ static void names(struct storm *storm)
 static void metadata_store(struct storm *storm)
 {
     struct sim_scenario *scenario = scenario_of(storm);
-    const bool has_standby = storm->swarm->metadata > 1;
+    const bool has_standby = scenario_of(storm)->cluster.metadata > 1;
     const int64_t at_ns = MS(roll(storm, 200, 2000));
     const int64_t for_ns =
         has_standby ? (int64_t)META_SERVER_SILENCE_NS + S(roll(storm, 1, 3)) : MS(roll(storm, 50, 3000));
@@ -161,7 +150,7 @@ static void metadata_store(struct storm *storm)
         fault->operation = 1 + DFS_DISK_WRITE;
         fault->no_space = true;
     }
-    sim_host_refs_add(&fault->hosts, SIM_HOST_META, storm->swarm->metadata - 1);
+    add_host(&fault->hosts, HOST(META, scenario_of(storm)->cluster.metadata - 1));
     raise_to(&scenario->duration_ns, at_ns + for_ns + S(3));
     scenario->works[0].to_ns = scenario->duration_ns;
     if (has_standby && one_in(storm, 2)) {
@@ -217,19 +206,15 @@ static void repair(struct storm *storm)
 
     add_mix(storm, 8, OP(PUT), OP(GET) | OP(REMOVE) | OP(APPEND))->paths = 20;
     scenario->duration_ns = S(16);
-    scenario->cluster.data = storm->swarm->data = storm->swarm->replication + 2;
+    scenario->cluster.data = scenario_of(storm)->cluster.replication + 2;
     scenario->cluster.settings.scrub_interval_ns = S(roll(storm, 2, 20));
     scenario->admin.status_ns = S(1);
     if (one_in(storm, 2)) /* an orderly restart then outlasts it */
         scenario->cluster.settings.maintenance_ns = S(1);
-    sim_swarm_outage(storm->swarm);
+    sim_storm_outage(storm);
     sim_storm_background(storm);
-    if (one_in(storm, 2))
-        return;
-    struct sim_fault *rot = sim_swarm_fault(storm->swarm, SIM_FAULT_BIT_ROT, MS(roll(storm, 1000, 9000)), 0);
-
-    sim_host_refs_add(&rot->hosts, SIM_HOST_DATA, 0); /* the only disk that a storm misreads */
-    rot->blocks = magnitude(storm, 5);
+    if (storm->swarm->has_victim)
+        sim_storm_destroy(storm);
 }
 
 static void programs(struct storm *storm)
@@ -353,16 +338,41 @@ static void control(struct storm *storm)
     (void)add_mix(storm, 2, OP(PUT) | OP(GET), OP(REMOVE));
     (void)sim_swarm_step(storm->swarm, SIM_OP_PUT, 0, "first");
     sim_swarm_features(storm->swarm);
+    sim_swarm_commands(storm->swarm);
     sim_swarm_auth(storm->swarm);
-    sim_swarm_control(storm->swarm);
-    if (storm->swarm->metadata == 1)
-        sim_swarm_recovery(storm->swarm);
-    sim_swarm_metadata(storm->swarm);
+    for (int64_t left = roll(storm, 0, 3); left > 0; left--)
+        sim_storm_aim(storm, sim_storm_host(storm, SIM_HOST_META));
 }
 
+/* Three hosts go down in turn. Some outages overlap, and replicas go missing between their receipts and the commit. */
 static void few_hosts(struct storm *storm)
 {
-    sim_swarm_few_hosts(storm);
+    struct sim_cluster_words *cluster = &scenario_of(storm)->cluster;
+    const int64_t first = roll(storm, 0, 2);
+
+    scenario_of(storm)->duration_ns = 4 * BUSY_NS;
+    cluster->replication = cluster->settings.replication = 3;
+    cluster->zones = 1;
+    cluster->servers_per_host = one_in(storm, 4) ? 2 : 1;
+    cluster->data = 3 * cluster->servers_per_host;
+    cluster->colocated = cluster->metadata > 1 && cluster->servers_per_host == 1;
+    cluster->auth = cluster->colocated ? 2 : 1;
+    cluster->settings.ack = DFS_SETTING_ACK_AVAILABLE;
+    for (int64_t i = 0; i < 3; i++) {
+        struct sim_fault *fault =
+            sim_swarm_fault(storm->swarm, one_in(storm, 2) ? SIM_FAULT_CRASH : SIM_FAULT_LEAVE, 0, 0);
+
+        fault->at_ns = i * BUSY_NS + MS(roll(storm, 1000, 3000));
+        fault->for_ns = MS(roll(storm, 200, 9000));
+        sim_storm_machine(storm, (uint32_t)((first + i) % 3 * cluster->servers_per_host), &fault->hosts);
+    }
+    if (one_in(storm, 2)) {
+        struct sim_fault *delay = sim_swarm_fault(storm->swarm, SIM_FAULT_DELAY, MS(roll(storm, 500, 9000)), BUSY_NS);
+
+        delay->message = DFS_MSG_PUT_COMMIT;
+        delay->by_ns = MS(roll(storm, 2000, 4500));
+        add_host(&delay->from, HOST(ALL, 0));
+    }
     struct sim_work *mix = add_mix(storm, 3, OP(PUT) | OP(GET), OP(APPEND) | OP(REMOVE));
 
     mix->stream = !one_in(storm, 3);
@@ -423,7 +433,7 @@ static const struct topic {
       M(EXTENTS_PAGE), M(WRITE_LEASED), M(TRUNCATING), M(LOOKED), M(MADE), M(RENAME), M(UNLINK), M(SET_ATTRIBUTES),
       M(FOLDER_PAGE), M(PUT_OPEN), M(PUT_COMMIT), M(PUT_DONE), M(GET_PLAN), M(BLOCK_READ), M(BLOCK_WRITE),
       M(WRITING)}},
-    {"S3", gateways, 18, "s3_request clone put get session s3 expiry",
+    {"S3", gateways, 18, "s3_request clone put get session s3 expiry version",
      {M(ACCESS_KEY), M(ACCESS_KEY_DONE), M(OBJECTS_PAGE), M(PLAN_CLONE), M(LOOKED), M(MADE), M(RENAME), M(UNLINK),
       M(PUT_OPEN), M(PUT_COMMIT), M(PUT_DONE), M(GET_PLAN), M(BLOCK_READ), M(BLOCK_WRITE), M(RENEW)}},
     {"accounts", accounts, 7, "auth_role auth_store login",
@@ -471,15 +481,14 @@ static void small_cluster(struct storm *storm)
         scenario->network = usual.network;
         scenario->disk = usual.disk;
     }
-    scenario->between_sites = usual.between_sites;
-    scenario->admin = usual.admin;
+    scenario->admin = (struct sim_operator_words){
+        .heal = true, .outages = scenario->admin.outages, .reboots = scenario->admin.reboots};
     sim_scenario_close(&usual);
     sim_swarm_holds_nothing(storm->swarm);
     scenario->duration_ns = BUSY_NS;
     cluster->sites = 1;
     cluster->owns_count = 0;
-    cluster->metadata = storm->swarm->metadata;
-    cluster->data = storm->swarm->data = storm->swarm->replication + 1;
+    cluster->data = scenario_of(storm)->cluster.replication + 1;
     cluster->settings.lead_timeout_ns = MS(100) * roll(storm, 8, 25);
     if (one_in(storm, 2))
         cluster->settings.checkpoint_every_bytes = 4096 * magnitude(storm, 2);
@@ -536,13 +545,15 @@ static void add_storm(struct storm *storm, const struct topic *topic)
     for (int64_t left = roll(storm, -1, 4); left > 0; left--)
         sim_storm_messages(storm, topic->messages);
     if (one_in(storm, 3))
-        sim_swarm_control(storm->swarm);
+        sim_swarm_commands(storm->swarm);
     if (one_in(storm, 3)) { /* tokens and keys then expire during the run */
         scenario->cluster.settings.token_lifetime_ns = S(roll(storm, 40, 60));
         scenario->cluster.settings.key_lifetime_ns = S(roll(storm, 10, 30));
     }
     if (one_in(storm, 3))
         resume_at(scenario, one_in(storm, 5) ? S(roll(storm, 30, 100)) : sim_storm_blockade(storm, topic->messages));
+    if (storm->swarm->has_victim && scenario->expects_count == 0 && one_in(storm, 6))
+        sim_storm_destroy(storm);
     if (one_in(storm, 2))
         restart_metadata(storm);
     /* The storm may fail every other upload, and a run without a file would be vacuous. */
@@ -553,7 +564,7 @@ static void add_storm(struct storm *storm, const struct topic *topic)
 
 void sim_swarm_aimed(struct swarm *swarm)
 {
-    struct storm storm = {.swarm = swarm};
+    struct storm storm = {swarm, DRAW_AIMED, 0};
     const struct topic *topic = draw_topic(&storm);
     char *description = swarm->scenario->description;
     const size_t bytes = strlen(description);

@@ -1,7 +1,5 @@
 /* The backups are taken while mounts write more than their caches hold, so some contain unfinished writes. */
-#include "sim/swarm/swarm_backups.h"
-
-#include "sim/swarm/swarm_features.h"
+#include "sim/swarm/swarm_internal.h"
 
 #define NEWEST_FIRST_PERCENT 20
 #define REGULAR_PERCENT 35
@@ -56,10 +54,8 @@ void sim_swarm_backups(struct swarm *swarm)
     add_writers(swarm);
     add_restores(swarm);
     sim_swarm_snapshots(swarm);
-    struct sim_expect *lost = sim_scenario_expect(scenario);
-
-    lost->kind = SIM_EXPECT_LOST;
-    lost->at_least_seen = true;
+    sim_swarm_allow_losses(swarm);
+    swarm->is_scripted = true;
 }
 
 void sim_swarm_regular_backups(struct swarm *swarm)

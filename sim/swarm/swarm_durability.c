@@ -6,12 +6,6 @@
 /* Percentage of seeds that mix both durabilities. */
 #define ASYNC_PERCENT 15
 
-/* Percentage of sealed seeds with a forged disk. */
-#define FORGED_PERCENT 20
-
-/* Percentage of broad seeds in which forged replicas meet trims and drains. */
-#define DISPUTES_PERCENT 10
-
 /* The values of `durability` in a workload. */
 enum { WORK_SYNC = 1, WORK_ASYNC };
 
@@ -50,103 +44,71 @@ void sim_swarm_async(struct swarm *swarm)
     kept_files(swarm, SIM_OP_PUT, 0)->durability = WORK_ASYNC;
     if (is_default)
         scenario->cluster.settings.durability = DFS_SETTING_DURABILITY_ASYNC;
-    if (swarm->beyond)
-        return;
-    /* The checkers still object to any loss that no power failure explains. */
-    struct sim_expect *lost = sim_scenario_expect(scenario);
-
-    lost->kind = SIM_EXPECT_LOST;
-    lost->at_least_seen = true;
-    if (!chance(swarm, DRAW_DURABILITY, 8, 50))
-        return;
+    sim_swarm_allow_losses(swarm);
     /* The server is back before repair would replace its torn replicas anyway. */
-    struct sim_fault *reboot = sim_swarm_fault(swarm, SIM_FAULT_CRASH, MS(700), MS(50));
-
-    reboot->unsynced = SIM_UNSYNCED_TORN;
-    /* A fault that is drawn later may shrink the cluster, but not below the replication. */
-    const int64_t host = between(swarm, DRAW_DURABILITY, 9, 0, swarm->data - 1) % scenario->cluster.replication;
-
-    sim_host_refs_add(&reboot->hosts, SIM_HOST_DATA, (uint32_t)host);
+    if (chance(swarm, DRAW_DURABILITY, 2, 50))
+        sim_swarm_fault_of(swarm, SIM_FAULT_CRASH, MS(700), MS(50), HOST(DATA, 1))->unsynced = SIM_UNSYNCED_TORN;
 }
 
-bool sim_swarm_forged(struct swarm *swarm)
+static struct sim_fault *forge(struct storm *storm, int64_t at_ns)
 {
-    if (swarm->scenario->cluster.settings.data_transport != DFS_SETTING_DATA_TRANSPORT_SEALED ||
-        !chance(swarm, DRAW_DURABILITY, 2, FORGED_PERCENT))
-        return false;
-    const int64_t at_ns = MS(100) * between(swarm, DRAW_DURABILITY, 3, 50, 120);
-    struct sim_fault *fault = sim_swarm_fault(swarm, SIM_FAULT_BIT_ROT, at_ns, 0);
+    struct sim_fault *fault = sim_swarm_fault_of(storm->swarm, SIM_FAULT_BIT_ROT, at_ns, 0, HOST(DATA, 0));
 
-    sim_host_refs_add(&fault->hosts, SIM_HOST_DATA, (uint32_t)between(swarm, DRAW_DURABILITY, 4, 0, swarm->data - 1));
-    fault->blocks = between(swarm, DRAW_DURABILITY, 5, 100, 1000);
+    sim_swarm_holds_nothing(storm->swarm); /* those files are not sealed */
+    (void)kept_files(storm->swarm, SIM_OP_PUT, 0);
+    scenario_of(storm)->admin.resolve = true;
+    fault->blocks = 1000;
     fault->undetectable = true;
-    (void)kept_files(swarm, SIM_OP_PUT, 0);
-    (void)kept_files(swarm, SIM_OP_GET, at_ns + MS(100));
-    sim_swarm_holds_nothing(swarm); /* those files are not sealed */
-    if (chance(swarm, DRAW_DURABILITY, 6, 50)) {
-        fault =
-            sim_swarm_fault(swarm, SIM_FAULT_CRASH, at_ns + MS(100) * between(swarm, DRAW_DURABILITY, 7, 20, 70), S(1));
-        fault->unsynced = SIM_UNSYNCED_SEEDED;
-        sim_host_refs_add(&fault->hosts, SIM_HOST_META, 0);
-    }
-    return true;
-}
-
-static struct sim_fault *fault_of_server(struct swarm *swarm, enum sim_fault_kind kind, uint64_t number, int64_t for_ns)
-{
-    struct sim_fault *fault =
-        sim_swarm_fault(swarm, kind, MS(between(swarm, DRAW_DURABILITY, number, 4100, 7000)), for_ns);
-
-    sim_host_refs_add(&fault->hosts, SIM_HOST_DATA,
-                      (uint32_t)between(swarm, DRAW_DURABILITY, number + 1, 0, swarm->data - 1));
     return fault;
 }
 
-/* Any combination of an eviction, a drain and a lower replication. */
-static void make_surplus(struct swarm *swarm)
+static void maybe_restart_metadata(struct storm *storm, int64_t after_ns)
 {
-    const int64_t causes = between(swarm, DRAW_DURABILITY, 30, 1, 7);
-
-    if ((causes & 1) != 0)
-        (void)fault_of_server(swarm, chance(swarm, DRAW_DURABILITY, 31, 50) ? SIM_FAULT_CRASH : SIM_FAULT_PAUSE, 32,
-                              swarm->recovery_ns);
-    if ((causes & 2) != 0)
-        (void)fault_of_server(swarm, SIM_FAULT_DRAIN, 34, chance(swarm, DRAW_DURABILITY, 36, 30) ? S(4) : 0);
-    if ((causes & 4) != 0)
-        sim_swarm_fault(swarm, SIM_FAULT_REPLICATION, MS(between(swarm, DRAW_DURABILITY, 37, 4100, 9000)), 0)
-            ->replicas = swarm->replication - 1;
+    if (one_in(storm, 3))
+        (void)sim_swarm_fault_of(storm->swarm, SIM_FAULT_CRASH, after_ns + MS(roll(storm, 1000, 7000)), S(1),
+                                 HOST(META, 0));
 }
 
-bool sim_swarm_disputes(struct swarm *swarm)
+/* Sealed blocks of one data server change, and keep their checksums. */
+void sim_storm_forgery(struct storm *storm)
 {
-    struct sim_scenario *scenario = swarm->scenario;
+    const int64_t at_ns = MS(100) * roll(storm, 50, 120);
 
-    if (swarm->beyond || !chance(swarm, DRAW_DURABILITY, 20, DISPUTES_PERCENT))
-        return false;
-    struct sim_fault *fault = sim_swarm_fault(swarm, SIM_FAULT_BIT_ROT, S(4), 0);
+    scenario_of(storm)->cluster.settings.data_transport = DFS_SETTING_DATA_TRANSPORT_SEALED;
+    (void)forge(storm, at_ns);
+    (void)kept_files(storm->swarm, SIM_OP_GET, at_ns + MS(100));
+    maybe_restart_metadata(storm, at_ns);
+}
+
+static void hit_server(struct storm *storm, enum sim_fault_kind kind, int64_t for_ns)
+{
+    const struct sim_host_ref host = sim_storm_host(storm, SIM_HOST_DATA);
+
+    (void)sim_swarm_fault_of(storm->swarm, kind, MS(roll(storm, 4100, 7000)), for_ns, host);
+}
+
+/* Forged replicas, sealed or not, meet any combination of an eviction, a drain and a lower replication. */
+void sim_storm_disputes(struct storm *storm)
+{
+    struct sim_cluster_words *cluster = &scenario_of(storm)->cluster;
+    const int64_t causes = roll(storm, 1, 7);
+    struct sim_fault *fault = forge(storm, S(4));
 
     /* The forgers may be the majority, but each block keeps an intact replica. */
-    for (int64_t host = between(swarm, DRAW_DURABILITY, 21, 1, swarm->replication - 1); host > 0; host--)
-        sim_host_refs_add(&fault->hosts, SIM_HOST_DATA, (uint32_t)host - 1);
-    fault->blocks = 1000;
-    fault->undetectable = true;
+    if (cluster->replication > 2 && one_in(storm, 2))
+        add_host(&fault->hosts, HOST(DATA, 1));
     (void)snprintf(fault->prefix, sizeof fault->prefix, "kept/");
-    scenario->cluster.settings.ack = DFS_SETTING_ACK_ALL;
-    scenario->cluster.settings.durability = DFS_SETTING_DURABILITY_SYNC;
-    scenario->cluster.metadata = swarm->metadata;
-    scenario->admin.resolve = true;
-    sim_swarm_holds_nothing(swarm);
-    (void)kept_files(swarm, SIM_OP_PUT, 0);
+    raise_to(&cluster->data, cluster->replication + 1);
+    cluster->settings.ack = DFS_SETTING_ACK_ALL;
     /* Nobody reads unsealed files before the operator has resolved them, because dfs may return the forgery. */
-    if (scenario->cluster.settings.data_transport == DFS_SETTING_DATA_TRANSPORT_SEALED &&
-        chance(swarm, DRAW_DURABILITY, 22, 50))
-        (void)kept_files(swarm, SIM_OP_GET, MS(between(swarm, DRAW_DURABILITY, 23, 4100, 18000)));
-    make_surplus(swarm);
-    if (chance(swarm, DRAW_DURABILITY, 24, 30)) {
-        fault = sim_swarm_fault(swarm, SIM_FAULT_CRASH, MS(between(swarm, DRAW_DURABILITY, 25, 5000, 18000)), S(1));
-        sim_host_refs_add(&fault->hosts, SIM_HOST_META, 0);
-    }
-    for (uint32_t host = 0; host < swarm->data; host++) /* so that none joins late */
-        sim_swarm_occupy(swarm, host, 0, scenario->duration_ns);
-    return true;
+    if (cluster->settings.data_transport == DFS_SETTING_DATA_TRANSPORT_SEALED && one_in(storm, 2))
+        (void)kept_files(storm->swarm, SIM_OP_GET, MS(roll(storm, 4100, 18000)));
+    if ((causes & 1) != 0)
+        hit_server(storm, one_in(storm, 2) ? SIM_FAULT_CRASH : SIM_FAULT_PAUSE, S(8));
+    if ((causes & 2) != 0)
+        hit_server(storm, SIM_FAULT_DRAIN, one_in(storm, 3) ? S(4) : 0);
+    if ((causes & 4) != 0)
+        sim_swarm_fault(storm->swarm, SIM_FAULT_REPLICATION, MS(roll(storm, 4100, 9000)), 0)->replicas =
+            cluster->replication - 1;
+    maybe_restart_metadata(storm, S(5));
 }

@@ -1,4 +1,4 @@
-#include "sim/swarm/swarm_features.h"
+#include "sim/swarm/swarm_internal.h"
 
 #include <string.h>
 
@@ -26,22 +26,16 @@ static void add_sparse_mix(struct swarm *swarm)
 
 void sim_swarm_snapshots(struct swarm *swarm)
 {
-    if (chance(swarm, DRAW_SNAPSHOTS, 0, SNAPSHOTS_PERCENT))
-        swarm->scenario->admin.snapshots_ns = MS(10) * between(swarm, DRAW_SNAPSHOTS, 1, 3, 20);
+    if (chance(swarm, DRAW_FEATURES, 70, SNAPSHOTS_PERCENT))
+        swarm->scenario->admin.snapshots_ns = MS(10) * between(swarm, DRAW_FEATURES, 71, 3, 20);
 }
 
 void sim_swarm_trees(struct swarm *swarm)
 {
     struct sim_scenario *scenario = swarm->scenario;
 
-    /* That incident is survivable only because it delays every commit, and faults cannot name the copier. */
-    for (size_t i = 0; i < scenario->faults_count; i++) {
-        if (scenario->faults[i].kind == SIM_FAULT_BIT_ROT &&
-            scenario->faults[i].hosts.refs[0].kind == SIM_HOST_ALL_DATA)
-            return;
-    }
-    if (scenario->trees.runs == 0 && chance(swarm, DRAW_TREES, 0, TREES_PERCENT))
-        scenario->trees.runs = between(swarm, DRAW_TREES, 1, 5, 12);
+    if (scenario->trees.runs == 0 && chance(swarm, DRAW_FEATURES, 72, TREES_PERCENT))
+        scenario->trees.runs = between(swarm, DRAW_FEATURES, 73, 5, 12);
 }
 
 void sim_swarm_features(struct swarm *swarm)

@@ -12,104 +12,44 @@ enum draw {
     DRAW_CLUSTER,
     DRAW_KNOB_WANTED,
     DRAW_KNOB,
-    DRAW_NETWORK,
-    DRAW_DISK,
     DRAW_WORK,
-    DRAW_MAIN,
-    DRAW_FAULT_KIND,
-    DRAW_FAULT_TIME,
-    DRAW_FAULT_HOST,
-    DRAW_FAULT_OTHER,
-    DRAW_META,
-    DRAW_MIX,
-    DRAW_LASTING,
-    DRAW_BEYOND,
     DRAW_LIMITS,
-    DRAW_SECOND,
-    DRAW_SILENT,
     DRAW_BOUND_WANTED,
     DRAW_BOUND,
-    DRAW_DAY,
-    DRAW_REBALANCE,
     DRAW_ROW_WANTED,
     DRAW_ROW,
-    DRAW_UNLIKE,
     DRAW_STEP,
     DRAW_FOLDERS,
     DRAW_PROGRAMS,
-    DRAW_METADATA,
-    DRAW_SEALED,
     DRAW_DURABILITY,
-    DRAW_CALLS,
-    DRAW_OPERATOR,
-    DRAW_ACCOUNTS,
-    DRAW_RELEASES,
     DRAW_MOUNTS,
-    DRAW_AIMED,
-    DRAW_STORM,
     DRAW_FEATURES,
     DRAW_BACKUPS,
-    DRAW_PARTIAL,
-    DRAW_SNAPSHOTS,
     DRAW_S3,
     DRAW_PAGES,
     DRAW_TOPIC,
-    DRAW_TREES,
     DRAW_HANDOVERS,
-    DRAW_PACKS,
     DRAW_CHOICES,
-    DRAW_STREAM,
+    DRAW_AIMED,
+    DRAW_BROAD,
+    DRAW_FAULTS,
+    DRAW_INCIDENT,
+    DRAW_COMMANDS,
+    DRAW_AUTH,
     DRAW_ERASURE,
-};
-
-/* Faults beside the main crash. */
-#define FAULTS_MAX 6
-
-/* Faults that stay when all others end. */
-#define LASTING_MAX 2
-
-/* Faults from enum second. */
-#define SECOND_MAX 2
-
-/* The most data servers of a cluster. A day may be about all of them. */
-#define SERVERS_MAX 7
-
-/* All of the above, the main crash, and one to spare. */
-#define WINDOWS_MAX (FAULTS_MAX + LASTING_MAX + SECOND_MAX + SERVERS_MAX + 2)
-
-/* A time in which a server fails. */
-struct window {
-    uint32_t host;
-    int64_t from_ns;
-    int64_t to_ns; /* the recovery is included */
+    DRAW_PACKS,
+    DRAW_STREAM,
+    DRAW_RELEASES,
 };
 
 struct swarm {
     struct sim_scenario *scenario;
     uint64_t key;
-    int64_t interval_ns;
-    int64_t recovery_ns; /* longest expected time from the loss of a server until all copies are replaced */
-    uint32_t data;
-    uint32_t replication;
-    uint32_t width;          /* the servers that a block needs for its replicas or shards */
-    uint32_t metadata;       /* servers */
-    uint32_t metadata_given; /* by the user; 0: the seed decides */
+    uint32_t metadata_given; /* the number of servers that the user has asked for; 0: the seed decides */
     bool is_default;         /* the cluster has none of the choices of swarm.c */
-    bool has_shards;
-    bool beyond; /* more servers are lost than the copies allow */
-    /* the plan of the faults */
-    struct window windows[WINDOWS_MAX];
-    uint32_t windows_count;
-    uint32_t gone;         /* servers that never come back */
-    uint32_t kinds;        /* the seed's mix, as bits of enum extra */
-    bool meta_has_its_day; /* metadata has no other faults */
-    bool needs_auth;       /* the day relies on an operator's command, so the auth server must stay up */
-    int64_t meta_down_ns;  /* when the day stops metadata; 0: it does not */
-    int64_t meta_warm_ns;  /* when metadata repairs again */
-    /* the day needs the files that clients store until then: the only other fault is a crash of one server */
-    int64_t quiet_until_ns;
-    int64_t rush_from_ns; /* the day needs the operations of this time, so clients must be up */
-    int64_t rush_to_ns;
+    /* Faults may destroy the replicas of d1, and no others. So no command may leave a file with a single one. */
+    bool has_victim;
+    bool is_scripted; /* an incident needs its faults to be the only ones */
 };
 
 static inline uint64_t swarm_draw(const struct swarm *swarm, enum draw what, uint64_t number)
@@ -128,41 +68,62 @@ static inline bool chance(const struct swarm *swarm, enum draw what, uint64_t nu
     return sim_below(swarm_draw(swarm, what, number), 100) < percent;
 }
 
+/* Draws that depend on each other are numbered as they are made. No call may have two arguments that draw, because
+ * compilers evaluate them in different orders. */
+struct storm {
+    struct swarm *swarm;
+    enum draw purpose;
+    uint64_t draws;
+};
+
+static inline int64_t roll(struct storm *storm, int64_t low, int64_t high)
+{
+    return between(storm->swarm, storm->purpose, storm->draws++, low, high);
+}
+
+static inline bool one_in(struct storm *storm, int64_t count)
+{
+    return roll(storm, 1, count) == 1;
+}
+
+/* From 1 to 2^bits, with every order of magnitude equally likely. */
+static inline int64_t magnitude(struct storm *storm, int64_t bits)
+{
+    return roll(storm, 1, INT64_C(1) << roll(storm, 0, bits));
+}
+
+static inline struct sim_scenario *scenario_of(const struct storm *storm)
+{
+    return storm->swarm->scenario;
+}
+
+/* A time during the workload, but not near its ends. */
+static inline int64_t moment(struct storm *storm)
+{
+    return scenario_of(storm)->duration_ns / 1000 * roll(storm, 50, 850);
+}
+
 #define MS(n) ((int64_t)(n) * 1000000)
 #define S(n) ((int64_t)(n) * 1000000000)
 
 #define COUNT_OF(array) (sizeof(array) / sizeof(array)[0])
+#define ONE_OF(storm, array) ((array)[roll((storm), 0, (int64_t)COUNT_OF(array) - 1)])
+#define HOST(KIND, number) ((struct sim_host_ref){SIM_HOST_##KIND, (uint16_t)(number)})
 
 static inline void raise_to(int64_t *value, int64_t least)
 {
     *value = *value < least ? least : *value;
 }
 
-/* swarm.c: draws one in so many of the internal limits whose names begin with `prefix`. */
-void sim_swarm_bounds(const struct swarm *swarm, const char *prefix, uint32_t one_in);
+static inline void add_host(struct sim_host_refs *refs, struct sim_host_ref host)
+{
+    sim_host_refs_add(refs, host.kind, host.index);
+}
 
-/* Adds an operation of the first client. The pointer is valid until the next one is added. */
-struct sim_work *sim_swarm_step(struct swarm *swarm, enum sim_operation_kind kind, int64_t at_ns, const char *path);
-
-/* swarm_aimed.c: draws the workload and the faults of a seed that tests one subsystem. */
-void sim_swarm_aimed(struct swarm *swarm);
-
-/* swarm_metadata.c: adds the faults that only several metadata servers can have. */
-void sim_swarm_metadata(const struct swarm *drawn);
-
-/* A takeover delays repair. Where two servers are lost for good, the second loss may then come before the first is
- * repaired. */
-bool sim_swarm_may_have_troubles(const struct sim_scenario *scenario);
-
-/* For a fault that delays repair. With `ack available`, the seed's other faults could then destroy the few replicas of
- * a new block. */
-void sim_swarm_allow_for_late_repair(struct sim_scenario *scenario);
-
-/* swarm_rows.c: draws the keys of a table for which it has a range. `number` tells the object from others. */
-void sim_swarm_rows(const struct swarm *swarm, const struct dfs_keytable *table, uint64_t number, void *base);
-
-/* Returns what it would draw for one number. 0: it would leave it out. */
-int64_t sim_swarm_row(const struct swarm *swarm, const struct dfs_keytable *table, const char *name, uint64_t number);
+static inline bool is_metadata(struct sim_host_ref host)
+{
+    return host.kind == SIM_HOST_META || host.kind == SIM_HOST_ALL_META || sim_host_ref_is_role(host);
+}
 
 /* The table of the entries of a list: "workload" or "faults". */
 static inline const struct dfs_keytable *swarm_entries(const char *list)
@@ -170,67 +131,74 @@ static inline const struct dfs_keytable *swarm_entries(const char *list)
     return dfs_keytable_find(&sim_scenario_table, list)->items->table;
 }
 
-/* swarm_faults.c: draws the faults for a seed whose cluster is known, so that no acknowledged file may be lost. */
-void sim_swarm_faults(struct swarm *swarm);
+/* Pointers to steps and faults are valid until the next one is added. */
 
-/* Adds a fault to the scenario. */
+/* swarm.c */
+void sim_swarm_bounds(const struct swarm *swarm, const char *prefix, uint32_t one_in); /* of the internal limits */
+struct sim_work *sim_swarm_step(struct swarm *swarm, enum sim_operation_kind kind, int64_t at_ns, const char *path);
+void sim_swarm_holds_nothing(struct swarm *swarm);       /* leaves out the files that the cluster begins with */
+void sim_swarm_allow_losses(struct swarm *swarm);        /* the checkers still object to any that no fault explains */
+void sim_swarm_prefer_one_metadata(struct swarm *swarm); /* a shared journal makes an older disk harmless */
+
+/* swarm_rows.c: draws the keys of a table for which it has a range. `number` tells the object from others. */
+void sim_swarm_rows(const struct swarm *swarm, const struct dfs_keytable *table, uint64_t number, void *base);
+
+/* The two kinds of seed. Each draws the workload and the faults. */
+void sim_swarm_aimed(struct swarm *swarm);
+void sim_swarm_broad(struct swarm *swarm);
+
+/* swarm_faults.c */
 struct sim_fault *sim_swarm_fault(struct swarm *swarm, enum sim_fault_kind kind, int64_t at_ns, int64_t for_ns);
+struct sim_fault *sim_swarm_fault_of(struct swarm *swarm, enum sim_fault_kind kind, int64_t at_ns, int64_t for_ns,
+                                     struct sim_host_ref host);
+void sim_swarm_cut(struct swarm *swarm, int64_t at_ns, int64_t for_ns, struct sim_host_ref one,
+                   struct sim_host_ref other); /* adds a partition */
+bool sim_swarm_has_fault(const struct swarm *swarm, enum sim_fault_kind kind);
+struct sim_host_ref sim_storm_host(struct storm *storm, enum sim_host_kind kind);
+struct sim_host_ref sim_storm_any_host(struct storm *storm);
+void sim_storm_machine(struct storm *storm, uint32_t data,
+                       struct sim_host_refs *refs); /* adds the servers of its host */
+struct sim_fault *sim_storm_strike(struct storm *storm,
+                                   struct sim_host_ref host); /* any temporary fault, at any time */
+void sim_storm_outage(struct storm *storm);  /* a data server is evicted and returns, which causes repairs and trims */
+void sim_storm_destroy(struct storm *storm); /* a fault that destroys replicas of d1 */
 
-/* Adds the crash of a data server that is evicted and later returns, which causes repairs and then surplus replicas. */
-void sim_swarm_outage(struct swarm *swarm);
+/* swarm_storm.c: faults that wait for an event. Lists of names are separated by spaces, and those of messages end
+ * with 0. */
+void sim_storm_aim(struct storm *storm, struct sim_host_ref host);
+void sim_storm_machines(struct storm *storm, const char *machines);
+void sim_storm_marks(struct storm *storm, const char *areas);
+void sim_storm_messages(struct storm *storm, const uint32_t *messages);
+int64_t sim_storm_blockade(struct storm *storm, const uint32_t *messages); /* returns when it ends */
+void sim_storm_background(struct storm *storm); /* a drain, a change of replication or an expiry, and faults in it */
+void sim_storm_await_mark(struct storm *storm, struct sim_fault *fault, const char *mark, int64_t most_ns);
+/* Sometimes crashes the host when the machine enters one of `states`, which end with NULL. */
+void sim_storm_interrupt(struct storm *storm, struct sim_host_ref host, const char *machine, const char *const *states);
+#define SWARM_MOUNT_MACHINES "lock mount_session compaction write_lease write_behind lock_grant meta_session"
 
-/* Stops a data server permanently when the workload ends, so that its fault does not outlast the workload. */
-void sim_swarm_retire(struct swarm *swarm, uint32_t host);
-
-/* Notes that the data server fails in that time. */
-void sim_swarm_occupy(struct swarm *swarm, uint32_t host, int64_t from_ns, int64_t to_ns);
-
-/* Leaves out the files that the cluster begins with, for a seed that would lose them. */
-static inline void sim_swarm_holds_nothing(struct swarm *swarm)
-{
-    struct sim_holds_words *holds = &swarm->scenario->cluster.holds;
-
-    *holds = (struct sim_holds_words){.files = 0};
-    dfs_keytable_defaults(dfs_keytable_find(sim_scenario_part("cluster"), "holds")->table, holds);
-}
-
-/* A shared journal makes an older disk harmless, so such a seed would test little with several metadata servers. */
-static inline void sim_swarm_prefer_one_metadata(struct swarm *swarm)
-{
-    if (swarm->metadata_given == 0)
-        swarm->scenario->cluster.metadata = swarm->metadata = 1;
-}
-
-/* swarm_days.c: draws one of the days that operators know. Call it before all other faults are
- * drawn. true: there must be no others. */
-bool sim_swarm_day(struct swarm *swarm);
-
-/* swarm_storm.c: draws all faults of a seed, without a budget. */
-void sim_swarm_storm(struct swarm *swarm);
-
-/* Extends a storm to several metadata servers and their journal. false: the scenario has no storm. */
-bool sim_swarm_storm_metadata(struct swarm *swarm);
-
-/* Sometimes crashes the host for a moment when one of its state machines enters one of `states` (ends with NULL). */
-void sim_swarm_interrupt(const struct swarm *swarm, struct sim_host_ref host, const char *machine,
-                         const char *const *states);
-
-/* swarm_recoveries.c: draws a loss and its recovery as the only faults of a seed. */
-void sim_swarm_recovery(struct swarm *swarm);
-
-/* Replaces the faults with a loss that only several metadata servers can have. */
-void sim_swarm_recovery_metadata(struct swarm *swarm);
-
-/* swarm_durability.c: some seeds store files of both durabilities. Call it after the workload is drawn. */
+/* Each of these adds its feature to a share of the seeds, unless it says otherwise. */
 void sim_swarm_async(struct swarm *swarm);
+void sim_swarm_auth(struct swarm *swarm);
+void sim_swarm_commands(struct swarm *swarm);
+void sim_swarm_erasure(struct swarm *swarm);
+void sim_swarm_features(struct swarm *swarm);
+void sim_swarm_handovers(struct swarm *swarm);
+void sim_swarm_pages(struct swarm *swarm);
+void sim_swarm_regular_backups(struct swarm *swarm);
+void sim_swarm_snapshots(struct swarm *swarm);
+void sim_swarm_stream(struct swarm *swarm);
+void sim_swarm_trees(struct swarm *swarm);
+void sim_swarm_upgrade(struct swarm *swarm);
 
-/* In some sealed seeds, blocks of one data server change and keep their checksums. true: there must be no other faults. */
-bool sim_swarm_forged(struct swarm *swarm);
-
-/* In some seeds, sealed or not, forged replicas meet trims and drains. true: these are all of its faults. */
-bool sim_swarm_disputes(struct swarm *swarm);
-
-/* Crashes more servers for good than there are copies. Nothing else happens. */
-void sim_swarm_faults_beyond(struct swarm *swarm);
+/* These always add what they name. */
+void sim_swarm_backups(struct swarm *swarm);
+void sim_swarm_gateways(struct swarm *swarm);
+void sim_swarm_incident(struct swarm *swarm);
+void sim_swarm_mounts(struct swarm *swarm);
+void sim_swarm_remount(struct swarm *swarm);
+void sim_storm_disputes(struct storm *storm);
+void sim_storm_forgery(struct storm *storm);
+void sim_storm_power_cuts(struct storm *storm);
+void sim_storm_rollback(struct storm *storm);
 
 #endif

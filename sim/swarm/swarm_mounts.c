@@ -1,8 +1,5 @@
 /* The servers of these seeds stay up, because after most faults the checkers must excuse errors and delays. */
-#include "sim/swarm/swarm_mounts.h"
-
-#include "sim/swarm/swarm_features.h"
-#include "sim/swarm/swarm_handovers.h"
+#include "sim/swarm/swarm_internal.h"
 
 #include <stdio.h>
 

@@ -1,4 +1,4 @@
-#include "sim/swarm/swarm_pages.h"
+#include "sim/swarm/swarm_internal.h"
 
 #include <stdio.h>
 #include <string.h>

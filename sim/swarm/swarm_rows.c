@@ -70,13 +70,3 @@ void sim_swarm_rows(const struct swarm *swarm, const struct dfs_keytable *table,
             value(swarm, row, own, base);
     }
 }
-
-int64_t sim_swarm_row(const struct swarm *swarm, const struct dfs_keytable *table, const char *name, uint64_t number)
-{
-    const struct dfs_conf_key *row = dfs_keytable_find(table, name);
-
-    DFS_ASSERT(row != NULL);
-    const uint64_t own = number_of(row, number);
-
-    return chance(swarm, DRAW_ROW_WANTED, own, row->swarm.percent) ? drawn(swarm, row, own) : 0;
-}

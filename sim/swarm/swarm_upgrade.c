@@ -1,33 +1,20 @@
-#include "sim/swarm/swarm_upgrade.h"
+#include "sim/swarm/swarm_internal.h"
 
 #include "core/base/mem.h"
 #include "core/wire/previous.h"
-#include "sim/swarm/swarm_stream.h"
-
-#include <stdio.h>
 
 #define ROLLING_PERCENT 25    /* of the seeds that can have it, which are about half */
 #define EARLIER_PERCENT 4     /* of the others */
 #define UNFINISHED_PERCENT 20 /* of the rolling upgrades with several metadata servers */
 
-struct upgrade {
-    struct swarm *swarm;
-    uint64_t rolls;
-};
-
-static int64_t roll(struct upgrade *upgrade, int64_t low, int64_t high)
-{
-    return between(upgrade->swarm, DRAW_RELEASES, upgrade->rolls++, low, high);
-}
-
-static bool hits(struct upgrade *upgrade, int64_t percent)
+static bool hits(struct storm *upgrade, int64_t percent)
 {
     return roll(upgrade, 1, 100) <= percent;
 }
 
-static void draw_journal(struct upgrade *upgrade, bool may_lack_all)
+static void draw_journal(struct storm *upgrade, bool may_lack_all)
 {
-    struct sim_cluster_words *cluster = &upgrade->swarm->scenario->cluster;
+    struct sim_cluster_words *cluster = &scenario_of(upgrade)->cluster;
 
     if (hits(upgrade, 30) && may_lack_all) {
         cluster->features = false;
@@ -38,8 +25,7 @@ static void draw_journal(struct upgrade *upgrade, bool may_lack_all)
         cluster->stream = hits(upgrade, 30);
     }
     if (cluster->stream_pair && (!cluster->features || !cluster->stream))
-        upgrade->swarm->scenario->admin.features_ns =
-            MS(roll(upgrade, 1, upgrade->swarm->scenario->duration_ns / MS(1)));
+        scenario_of(upgrade)->admin.features_ns = MS(roll(upgrade, 1, scenario_of(upgrade)->duration_ns / MS(1)));
 }
 
 /* `upgraded_ns` 0: never. */
@@ -54,7 +40,7 @@ static void add_previous(struct sim_scenario *scenario, uint32_t host, int64_t u
     sim_host_refs_add_number(&own->hosts, sim_scenario_hosts(scenario), host);
 }
 
-static struct sim_fault *add_crash(struct upgrade *upgrade, int64_t at_ns, int64_t most_ms)
+static struct sim_fault *add_crash(struct storm *upgrade, int64_t at_ns, int64_t most_ms)
 {
     struct sim_fault *fault = sim_swarm_fault(upgrade->swarm, SIM_FAULT_CRASH, at_ns, MS(roll(upgrade, 20, most_ms)));
 
@@ -63,25 +49,22 @@ static struct sim_fault *add_crash(struct upgrade *upgrade, int64_t at_ns, int64
 }
 
 /* Before or just after the step is committed. The next leader may be of the previous release. */
-static void interrupt(struct upgrade *upgrade, const char *mark)
+static void interrupt(struct storm *upgrade, const char *mark)
 {
     struct sim_fault *fault = add_crash(upgrade, 0, 4000);
 
     sim_host_refs_add(&fault->hosts, SIM_HOST_LEADER, 0);
-    fault->triggered = true;
-    fault->after_ns = (MS(1) << roll(upgrade, 0, 12)) / 4;
-    fault->on = (struct sim_trigger){.event = SIM_EVENT_MARK, .nth = 1};
-    (void)snprintf(fault->on.mark, sizeof fault->on.mark, "%s", mark);
+    sim_storm_await_mark(upgrade, fault, mark, S(1));
 }
 
 /* The leader is not always the last, as the manual asks, because a failover can precede its turn. */
-static void upgrade_metadata(struct upgrade *upgrade)
+static void upgrade_metadata(struct storm *upgrade)
 {
-    struct sim_scenario *scenario = upgrade->swarm->scenario;
+    struct sim_scenario *scenario = scenario_of(upgrade);
     const uint32_t count = (uint32_t)scenario->cluster.metadata;
     const uint32_t first = (uint32_t)roll(upgrade, 0, count - 1);
     const uint32_t upgraded = count - (count > 1 && hits(upgrade, UNFINISHED_PERCENT));
-    const bool restarts = sim_swarm_takes_incident(upgrade->swarm, false);
+    const bool restarts = !upgrade->swarm->is_scripted;
     int64_t at_ns = 0;
 
     for (uint32_t i = 0; i < count; i++) {
@@ -99,9 +82,9 @@ static void upgrade_metadata(struct upgrade *upgrade)
 }
 
 /* These restart only through the seed's other faults. */
-static void upgrade_others(struct upgrade *upgrade)
+static void upgrade_others(struct storm *upgrade)
 {
-    struct sim_scenario *scenario = upgrade->swarm->scenario;
+    struct sim_scenario *scenario = scenario_of(upgrade);
 
     for (uint32_t host = 2; host < 2 + scenario->cluster.data + scenario->cluster.clients; host++) {
         if (hits(upgrade, 60))
@@ -112,7 +95,7 @@ static void upgrade_others(struct upgrade *upgrade)
 void sim_swarm_upgrade(struct swarm *swarm)
 {
     const struct sim_scenario *scenario = swarm->scenario;
-    struct upgrade upgrade = {.swarm = swarm};
+    struct storm upgrade = {swarm, DRAW_RELEASES, 0};
     /* Expectations rely on the settings, which are those of the previous release until the migration. */
     const bool may_roll = scenario->duration_ns >= S(8) && scenario->expects_count == 0;
 

@@ -24,6 +24,7 @@ struct key {
     const char *table;
     json_t *first; /* the first value; NULL: no seed had the key */
     uint32_t seeds;
+    uint64_t last_seed;
     bool differs;
 };
 
@@ -32,6 +33,7 @@ struct key {
 struct keys {
     struct key all[KEYS_MAX];
     size_t count;
+    uint64_t seed;
 };
 
 static struct key *key_of(struct keys *keys, const struct dfs_conf_key *row)
@@ -81,7 +83,8 @@ static void keys_see(struct keys *keys, const struct dfs_keytable *table, json_t
 
         if (key == NULL)
             continue;
-        key->seeds++;
+        key->seeds += key->last_seed != keys->seed;
+        key->last_seed = keys->seed;
         if (key->first == NULL)
             key->first = json_incref(value);
         key->differs = key->differs || json_equal(key->first, value) == 0;
@@ -113,6 +116,7 @@ static void every_key_is_drawn_or_has_a_reason(void **state)
         sim_swarm_words(seed, 0, &scenario);
         json_t *object = sim_scenario_json(&scenario);
 
+        keys.seed = seed;
         keys_see(&keys, &sim_scenario_table, object);
         json_decref(object);
         sim_scenario_close(&scenario);
@@ -154,7 +158,6 @@ static void every_kind_of_fault_is_drawn(void **state)
     }
 }
 
-/* They would hardly ever fit if they had to share the budget with the failures of data servers. */
 static void false_heartbeats_are_common(void **state)
 {
     static const enum sim_fault_kind kinds[] = {SIM_FAULT_FORGE, SIM_FAULT_REPLAY, SIM_FAULT_DUPLICATE};
@@ -324,43 +327,21 @@ static void internal_limits_go_down_to_their_minimum(void **state)
     assert_in_range(turned, SEEDS * 3, SEEDS * 12); /* a few in each seed */
 }
 
-static bool is_retired(const struct sim_scenario *scenario, struct sim_host_ref host)
+static void every_seed_ends_healed_and_most_with_outages(void **state)
 {
-    for (const struct sim_fault *fault = scenario->faults; fault < scenario->faults + scenario->faults_count; fault++) {
-        if (fault->kind == SIM_FAULT_CRASH && fault->for_ns == 0 && fault->hosts.refs[0].kind == host.kind &&
-            fault->hosts.refs[0].index == host.index)
-            return true;
-    }
-    return false;
-}
-
-/* It is left for the rehearsals to find, after the workload. */
-static bool is_latent(const struct sim_scenario *scenario, const struct sim_fault *fault)
-{
-    return (fault->firewall || fault->mtu_bytes != 0) && scenario->duration_ns - fault->at_ns == DFS_MILLISECONDS;
-}
-
-static void hosts_end_healthy_or_dead(void **state)
-{
-    static const char impairments[] = " pause slow partition link drop delay corrupt clock exhaust wrong_address "
-                                      "disk_full disk_error disk_slow disk_vanish sync_error sync_slow journal ";
+    uint32_t with_outages = 0;
 
     (void)state;
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         struct sim_scenario scenario;
 
         sim_swarm_words(seed, 0, &scenario);
-        assert_true(scenario.settle_restarts);
+        assert_true(scenario.settle_restarts && scenario.admin.heal);
         assert_int_equal(scenario.settle_ns, 600 * DFS_SECONDS);
-        for (size_t i = 0; i < scenario.faults_count; i++) {
-            const struct sim_fault *fault = &scenario.faults[i];
-
-            if (fault->for_ns + fault->count + fault->nth == 0 && !is_latent(&scenario, fault) &&
-                strstr(impairments, sim_fault_name(fault->kind)) != NULL)
-                assert_true(fault->hosts.count == 1 && is_retired(&scenario, fault->hosts.refs[0]));
-        }
+        with_outages += scenario.admin.outages > 0;
         sim_scenario_close(&scenario);
     }
+    assert_in_range(with_outages, SEEDS * 3 / 4, SEEDS);
 }
 
 static void half_are_aimed_and_many_have_standbys(void **state)
@@ -417,7 +398,7 @@ int main(void)
         cmocka_unit_test(no_checker_is_turned_off),
         cmocka_unit_test(pages_and_batches_go_down_to_one),
         cmocka_unit_test(internal_limits_go_down_to_their_minimum),
-        cmocka_unit_test(hosts_end_healthy_or_dead),
+        cmocka_unit_test(every_seed_ends_healed_and_most_with_outages),
         cmocka_unit_test(half_are_aimed_and_many_have_standbys),
         cmocka_unit_test(some_seeds_seal_and_some_of_these_hold_plain_files),
     };
