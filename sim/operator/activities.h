@@ -44,7 +44,7 @@ void sim_machines_working(const struct sim_run *run, struct sim_host_set *ret_se
 bool sim_machine_is_safe(struct sim_console *console, const struct sim_node *node,
                          const struct dfs_m_health_done *health);
 
-/* healer.c: the scenario's `heal`. From then on, the run is at rest only when all servers work and no orphan is kept. */
+/* healer.c: the scenario's `heal`. The run is then at rest only when all servers work and no orphan is kept. */
 struct sim_healer *sim_healer_new(struct sim_run *run); /* adds its listener */
 void sim_healer_heal(struct sim_healer *healer, struct sim_run *run);
 void sim_healer_free(struct sim_healer *healer); /* may be NULL */

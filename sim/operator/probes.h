@@ -28,20 +28,20 @@ struct sim_probes {
 };
 
 /* Adds two mounts to the probes. */
-void sim_probes_mount(struct sim_probes *probes);
+void sim_probes_mount(struct sim_probes *self);
 
 /* Call this before a fault: it notes the files, takes the lock, and starts a PUT for the fault to interrupt. */
-void sim_probes_prepare(struct sim_probes *probes, bool starts_put);
+void sim_probes_prepare(struct sim_probes *self, bool starts_put);
 
 /* Runs all probes, in a random order. */
-void sim_probes_run(struct sim_probes *probes);
+void sim_probes_run(struct sim_probes *self);
 
 /* The mount with the lock crashes or hangs. The others must get its file and its lock in time. */
-void sim_probes_lose_mount(struct sim_probes *probes);
+void sim_probes_lose_mount(struct sim_probes *self);
 
 /* The hosts of the probes, for a partition. Returns their number. */
-size_t sim_probes_hosts(const struct sim_probes *probes, struct sim_host *ret_hosts[static 4]);
+size_t sim_probes_hosts(const struct sim_probes *self, struct sim_host *ret_hosts[static 4]);
 
-void sim_probes_close(struct sim_probes *probes); /* after the world */
+void sim_probes_close(struct sim_probes *self); /* after the world */
 
 #endif

@@ -35,7 +35,6 @@ enum reach {
     TO_HOST,
 };
 
-/* clang-format off */
 static const struct outage {
     const char *words;
     unsigned roles;
@@ -49,31 +48,33 @@ static const struct outage {
     } is;
 } outages[] = {
     /* `reboots` uses only these. */
-    {"was shut down",                OF_ALL,              WHOLE_HOST, {.kind = SIM_FAULT_LEAVE}},
-    {"crashed",                      OF_ALL,              WHOLE_HOST, {.kind = SIM_FAULT_CRASH, .streams = 2}},
-    {"lost power",                   OF_ALL,              WHOLE_HOST, {.kind = SIM_FAULT_CRASH, .streams = 1}},
+    {"was shut down", OF_ALL, WHOLE_HOST, {.kind = SIM_FAULT_LEAVE}},
+    {"crashed", OF_ALL, WHOLE_HOST, {.kind = SIM_FAULT_CRASH, .streams = 2}},
+    {"lost power", OF_ALL, WHOLE_HOST, {.kind = SIM_FAULT_CRASH, .streams = 1}},
 #define REBOOTS 3
-    {"hung",                         OF_ALL,              WHOLE_HOST, {.kind = SIM_FAULT_PAUSE}},
-    {"was cut off",                  OF_ALL,              FROM_HOST,  {.kind = SIM_FAULT_PARTITION}},
+    {"hung", OF_ALL, WHOLE_HOST, {.kind = SIM_FAULT_PAUSE}},
+    {"was cut off", OF_ALL, FROM_HOST, {.kind = SIM_FAULT_PARTITION}},
 #define DEATHS 5
-    {"could not send",               OF_ALL,              FROM_HOST,  {.kind = SIM_FAULT_PARTITION, .one_way = true}},
-    {"could not receive",            OF_ALL,              TO_HOST,    {.kind = SIM_FAULT_PARTITION, .one_way = true}},
-    {"refused new connections",      OF(DATA),            TO_HOST,    {.kind = SIM_FAULT_PARTITION, .one_way = true, .firewall = true}},
-    {"had a hung disk",              OF(META) | OF(DATA), ONE_SERVER, {.kind = SIM_FAULT_DISK_SLOW, .factor = 1000000}},
+    {"could not send", OF_ALL, FROM_HOST, {.kind = SIM_FAULT_PARTITION, .one_way = true}},
+    {"could not receive", OF_ALL, TO_HOST, {.kind = SIM_FAULT_PARTITION, .one_way = true}},
+    {"refused new connections", OF(DATA), TO_HOST, {.kind = SIM_FAULT_PARTITION, .one_way = true, .firewall = true}},
+    {"had a hung disk", OF(META) | OF(DATA), ONE_SERVER, {.kind = SIM_FAULT_DISK_SLOW, .factor = 1000000}},
     /* A leader stays in office with a slow disk. */
-    {"had a slow disk",              OF(DATA),            ONE_SERVER, {.kind = SIM_FAULT_DISK_SLOW, .factor = 30}},
-    {"had a failed disk",            OF(META) | OF(DATA), ONE_SERVER, {.kind = SIM_FAULT_DISK_ERROR}},
-    {"had an unreadable disk",       OF(DATA),            ONE_SERVER, {.kind = SIM_FAULT_DISK_ERROR, .operation = 1 + DFS_DISK_READ}},
-    {"had a full disk",              OF(META) | OF(DATA), ONE_SERVER, {.kind = SIM_FAULT_DISK_FULL}},
-    {"had no inodes",                OF(DATA),            ONE_SERVER, {.kind = SIM_FAULT_DISK_FULL, .inodes = true}},
+    {"had a slow disk", OF(DATA), ONE_SERVER, {.kind = SIM_FAULT_DISK_SLOW, .factor = 30}},
+    {"had a failed disk", OF(META) | OF(DATA), ONE_SERVER, {.kind = SIM_FAULT_DISK_ERROR}},
+    {"had an unreadable disk", OF(DATA), ONE_SERVER, {.kind = SIM_FAULT_DISK_ERROR, .operation = 1 + DFS_DISK_READ}},
+    {"had a full disk", OF(META) | OF(DATA), ONE_SERVER, {.kind = SIM_FAULT_DISK_FULL}},
+    {"had no inodes", OF(DATA), ONE_SERVER, {.kind = SIM_FAULT_DISK_FULL, .inodes = true}},
 #define TOLERATED 14
     /* Only a restart meets these, so the status must announce them. */
-    {"had damaged files",            OF_ALL,              ONE_SERVER, {.kind = SIM_FAULT_BIT_ROT, .startup = true}},
-    {"had damaged files",            OF(META),            ONE_SERVER, {.kind = SIM_FAULT_BIT_ROT, .startup = true}},
-    {"accepted no new connection",   OF(META),            TO_HOST,    {.kind = SIM_FAULT_PARTITION, .one_way = true, .firewall = true}},
-    {"received only small messages", OF(META),            TO_HOST,    {.kind = SIM_FAULT_PARTITION, .one_way = true, .mtu_bytes = MTU_BYTES}},
+    {"had damaged files", OF_ALL, ONE_SERVER, {.kind = SIM_FAULT_BIT_ROT, .startup = true}},
+    {"had damaged files", OF(META), ONE_SERVER, {.kind = SIM_FAULT_BIT_ROT, .startup = true}},
+    {"accepted no new connection", OF(META), TO_HOST, {.kind = SIM_FAULT_PARTITION, .one_way = true, .firewall = true}},
+    {"received only small messages",
+     OF(META),
+     TO_HOST,
+     {.kind = SIM_FAULT_PARTITION, .one_way = true, .mtu_bytes = MTU_BYTES}},
 };
-/* clang-format on */
 #define OUTAGES (sizeof outages / sizeof outages[0])
 
 struct sim_service {
@@ -326,7 +327,7 @@ static unsigned roles_hit(const struct sim_service *self, const struct outage *o
     return roles;
 }
 
-/* Writes go on without a server that is absent, but not without one that refuses them, unless another can replace it. */
+/* Writes go on without a server that is absent, but one that refuses them needs a replacement. */
 static const struct outage *draw_outage(struct sim_service *self, const struct sim_node *node, uint32_t kinds)
 {
     const struct sim_cluster_options *cluster = &self->run->cluster->options;

@@ -5,6 +5,7 @@
 
 #include <jansson.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 static bool read_hex(const char *digits, uint8_t *ret_bytes, size_t count)
@@ -99,9 +100,11 @@ static void read_data_secrets(const char *top, struct sim_held_store *store)
         return;
     while (store->secrets_count < DFS_DATA_SECRETS_MAX && fgets(line, sizeof line, file) != NULL) {
         struct dfs_data_secret *secret = &store->secrets[store->secrets_count];
+        char *rest = line;
 
-        store->secrets_count += sscanf(line, "%3u %64s", &secret->number, digits) == 2 &&
-                                read_hex(digits, secret->key.bytes, DFS_KEY_BYTES);
+        secret->number = (uint32_t)strtoul(line, &rest, 10);
+        store->secrets_count +=
+            rest != line && sscanf(rest, "%64s", digits) == 1 && read_hex(digits, secret->key.bytes, DFS_KEY_BYTES);
     }
     (void)fclose(file);
 }

@@ -19,5 +19,5 @@ dfs_duration_ns sim_cpu_time(void)
 
 void sim_cpu_time_limit(unsigned seconds)
 {
-    (void)setitimer(ITIMER_PROF, &(struct itimerval){.it_value.tv_sec = seconds}, NULL);
+    (void)setitimer(ITIMER_PROF, &(struct itimerval){.it_value.tv_sec = seconds}, nullptr);
 }

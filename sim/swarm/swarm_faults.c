@@ -10,7 +10,7 @@
 
 #define KIND(NAME) (UINT64_C(1) << SIM_FAULT_##NAME)
 
-/* A new kind that `random` can draw joins with weight 1. Commands, and faults that destroy data, are drawn elsewhere. */
+/* A new kind that `random` can draw joins with weight 1. Commands and destructive faults are drawn elsewhere. */
 #define NOT_TEMPORARY (KIND(BIT_ROT) | KIND(DISK_STALE) | KIND(DISK_MISDIRECT) | KIND(DRAIN) | KIND(ROTATE_KEYS))
 static const int64_t weights[SIM_FAULT_COUNT] = {
     [SIM_FAULT_CRASH] = 14,     [SIM_FAULT_PAUSE] = 5,      [SIM_FAULT_PARTITION] = 6, [SIM_FAULT_RESET] = 5,

@@ -241,7 +241,7 @@ static void add_outcome(struct sim_digests *digests, const struct dfs_meta *meta
     const struct dfs_list *link = meta->outcomes->all.prev;
 
     for (uint64_t i = 0; i < dfs_min(meta->outcomes->count, SIM_DIGEST_OUTCOMES); i++, link = link->prev) {
-        const struct meta_outcome *at = dfs_container_of(link, const struct meta_outcome, age);
+        const struct meta_outcome *at = dfs_container_of_const(link, struct meta_outcome, age);
 
         ITEM(outcome, i, 0, MOMENTARY(operation, id(&at->operation)), MOMENTARY(status, number(at->status)),
              MOMENTARY(version, number(at->version)), MOMENTARY(blocks, number(at->blocks)),
@@ -610,7 +610,7 @@ static void add_nameless(struct sim_digests *digests, const struct dfs_meta *met
 
         for (uint32_t i = 0; i < count; i++) {
             const struct meta_block *block = block_at(meta, at, i);
-            const struct meta_version *owner = dfs_container_of(block->file, const struct meta_version, file);
+            const struct meta_version *owner = dfs_container_of_const(block->file, struct meta_version, file);
 
             if (owner->path != 0)
                 continue;

@@ -34,7 +34,7 @@ static void copy_newest_outcomes(const struct meta_outcomes *all, struct meta_ou
     for (uint64_t i = 0; i < all->count && i < SIM_DIGEST_OUTCOMES; i++)
         link = link->prev;
     for (; link != &all->all; link = link->next)
-        meta_outcomes_add(ret_newest, dfs_container_of(link, const struct meta_outcome, age));
+        meta_outcomes_add(ret_newest, dfs_container_of_const(link, struct meta_outcome, age));
 }
 
 /* The writer gets a shallow copy of the server, with its own instance of each part that it changes. */

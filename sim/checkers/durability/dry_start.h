@@ -9,6 +9,7 @@
 #include "core/base/limits.h"
 #include "core/meta/journal/batch.h"
 #include "net_sim/disk_sim.h"
+#include "net_sim/world.h"
 #include "sim/checkers/control/digests.h"
 
 struct sim_run;
