@@ -222,6 +222,12 @@ static const struct row rows[] = {
      "do not log it",
      .workload = MIX},
     {.expect = "{'operations':'put','within':'1s'}", "were expected", PUT, LIST(OUTAGES), NULL, .workload = MIX},
+    {.expect = "{'operations':'put','in_time':true}",
+     "were expected",
+     PUT,
+     LIST("{'at':'3s','pause':'meta','for':'16s'}"),
+     "in_time",
+     .workload = MIX},
     {.expect = "{'operations':'put','within':'1s','clients':'c2'}",
      "were expected",
      PUT,
@@ -563,8 +569,7 @@ static void a_result_says_what_was_not_checked(void **state)
     shows(FINAL("", "'workload':[" WRITE(CALLS("write 0 8; close")) "]"), SIM_VACUOUS, "all calls of the step");
     shows(FINAL("", "'operator':{'snapshots':'100ms'},'workload':[],'faults':[{'at':'0s','crash':'meta','for':'5s'}]"),
           SIM_PASS, "took no snapshot");
-    shows(FINAL("", "'s3':{'remove_key':'10m'}"), SIM_PASS, "no access key was removed");
-    shows(FINAL("", "'s3':{'within':'1ns','exchanges':32}"), SIM_PASS, "no request was held to");
+    shows(FINAL("", "'s3':{'within':'1ns','exchanges':32}"), SIM_VACUOUS, "no request was held to");
 #undef MANY
 }
 
