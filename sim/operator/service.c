@@ -19,7 +19,7 @@
 #include "sim/world/figures.h"
 
 #define QUIET_NS (60 * DFS_SECONDS)
-#define NOTICE_NS (20 * DFS_SECONDS) /* for the leader to miss a host */
+#define NOTICE_NS (20 * DFS_SECONDS) /* for the leader to miss a host, or a standby's disk */
 #define RETURN_NS (300 * DFS_SECONDS)
 #define POLL_NS (500 * DFS_MILLISECONDS)
 #define SAFE_POLLS 140 /* servers rehearse their start once a minute */
@@ -302,9 +302,8 @@ static void fail_while_safe(struct sim_service *self, const struct outage *outag
     sim_probes_prepare(&self->probes, draw(self, 2) == 0);
     fail(self, outage, node);
     sim_probes_run(&self->probes);
-    /* The status can only allow for a standby's failed disk once that standby has been late for this long. */
     if (outage->reach == ONE_SERVER && node->role == DFS_ROLE_META)
-        sim_console_sleep(self->console, (dfs_duration_ns)self->run->cluster->options.settings.lead_timeout_ns);
+        sim_console_sleep(self->console, NOTICE_NS);
     if (!self->probes.are_timed || draw(self, 3) != 0)
         return;
     if (outage < outages + DEATHS)

@@ -30,6 +30,7 @@ static struct sim_run *run_keys(struct sim_scenario *scenario, const char *keys)
     return run;
 }
 
+/* A phrase that begins with "!" must be absent. */
 static void reports(const char *keys, const char *const *phrases)
 {
     struct sim_scenario scenario;
@@ -42,7 +43,9 @@ static void reports(const char *keys, const char *const *phrases)
     sim_report_run(out, result, "");
     assert_int_equal(fclose(out), 0);
     for (; *phrases != NULL; phrases++) {
-        if (strstr(report, *phrases) == NULL)
+        const bool is_negated = **phrases == '!';
+
+        if ((strstr(report, *phrases + is_negated) == NULL) != is_negated)
             fail_msg("expected \"%s\" in:\n%s", *phrases, report);
     }
     free(report);
@@ -265,7 +268,7 @@ static void healing_leaves_nothing_to_excuse(void **state)
     "'expect':[{'verified':'all'}]"
     (void)state;
     REPORTS(FULL(""), PASS, "exemptions   rest.unhealed, health.metadata_fault");
-    REPORTS(FULL(",'heal':true"), PASS, "exemptions   health.metadata_fault\n");
+    REPORTS(FULL(",'heal':true"), PASS, "!exemptions");
     REPORTS(CLUSTER("'metadata':3") "'workload':[" PUT "],'operator':{'heal':true,'outages':3},"
                                     "'expect':[{'verified':'all'}]",
             PASS);
