@@ -30,7 +30,6 @@ static struct sim_run *run_keys(struct sim_scenario *scenario, const char *keys)
     return run;
 }
 
-/* A phrase that begins with "!" must be absent. */
 static void reports(const char *keys, const char *const *phrases)
 {
     struct sim_scenario scenario;
@@ -43,9 +42,7 @@ static void reports(const char *keys, const char *const *phrases)
     sim_report_run(out, result, "");
     assert_int_equal(fclose(out), 0);
     for (; *phrases != NULL; phrases++) {
-        const bool is_negated = **phrases == '!';
-
-        if ((strstr(report, *phrases + is_negated) == NULL) != is_negated)
+        if (strstr(report, *phrases) == NULL)
             fail_msg("expected \"%s\" in:\n%s", *phrases, report);
     }
     free(report);
@@ -261,18 +258,16 @@ static void operations_end_in_time(void **state)
     REPORTS(IN_TIME("'pause':['meta','meta2']"), FAIL);
 }
 
-static void healing_leaves_nothing_to_excuse(void **state)
+static void the_operator_heals_and_then_fails_hosts(void **state)
 {
-#define FULL(admin) \
-    "'workload':[" PUT "],'faults':[{'at':'3s','disk_full':'meta'}],'operator':{'snapshots':'500ms'" admin "}," \
-    "'expect':[{'verified':'all'}]"
+#define DEAD CLUSTER("'metadata':1") "'workload':[" PUT "],'faults':[{'at':'3s','crash':'d1'}]"
     (void)state;
-    REPORTS(FULL(""), PASS, "exemptions   rest.unhealed, health.metadata_fault");
-    REPORTS(FULL(",'heal':true"), PASS, "!exemptions");
+    REPORTS(DEAD, PASS, "repairs      0 replicas");
+    REPORTS(DEAD ",'operator':{'heal':true}", PASS, "repairs      1 replica");
     REPORTS(CLUSTER("'metadata':3") "'workload':[" PUT "],'operator':{'heal':true,'outages':3},"
                                     "'expect':[{'verified':'all'}]",
             PASS);
-    REPORTS(CLUSTER("'replication':1") "'workload':[" PUT "],'operator':{'heal':true,'outages':1}",
+    REPORTS("'cluster':{'data':1,'replication':1},'workload':[" PUT "],'operator':{'heal':true,'outages':1}",
             "no host was called safe to stop");
     refuses("'operator':{'outages':1}", "heal");
 }
@@ -301,7 +296,7 @@ int main(void)
         cmocka_unit_test(features_that_no_fault_meets_are_vacuous),
         cmocka_unit_test(faults_must_meet_the_workload),
         cmocka_unit_test(operations_end_in_time),
-        cmocka_unit_test(healing_leaves_nothing_to_excuse),
+        cmocka_unit_test(the_operator_heals_and_then_fails_hosts),
         cmocka_unit_test(machines_may_name_shared_hosts),
     };
 
