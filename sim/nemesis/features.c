@@ -2,7 +2,6 @@
 
 #include "core/base/mem.h"
 #include "core/base/minmax.h"
-#include "core/base/shards.h"
 #include "core/wire/schema/parts.h"
 #include "sim/nemesis/nemesis_internal.h"
 #include "sim/replicas/packed.h"
@@ -38,7 +37,7 @@ struct sim_features {
     dfs_time_ns streamed_at; /* DFS_NEVER: not yet */
     bool has_label;
     uint64_t auth2_requests;
-    uint64_t shard_reads;       /* by clients, before the audit */
+    uint64_t coded_reads;       /* by clients, before the audit */
     dfs_time_ns s3_asked_at;    /* the last request */
     struct sim_host_set asking; /* clients and gateways */
     struct meeting meetings[];  /* by fault */
@@ -215,7 +214,11 @@ static bool expects_coding_after(const struct sim_scenario *scenario, dfs_time_n
 static bool expects_reads(const struct sim_scenario *scenario)
 {
     for (const struct sim_expect *at = scenario->expects; at < scenario->expects + scenario->expects_count; at++) {
-        if (at->kind == SIM_EXPECT_OPERATIONS && (at->operations == SIM_OP_GET || at->operations == SIM_OP_RANGE_GET))
+        const bool has_reads = at->operations == SIM_OP_GET || at->operations == SIM_OP_RANGE_GET ||
+                               at->operations == SIM_OP_S3_GET || at->operations == SIM_OP_S3 ||
+                               at->operations == SIM_OP_ALL;
+
+        if (at->kind == SIM_EXPECT_OPERATIONS && has_reads)
             return true;
     }
     return false;
@@ -338,7 +341,7 @@ static void end_classes(struct sim_run *run, bool judges)
         judge_meetings(run, "coding", meets_coding,
                        "met no coded block; start it later, aim it at a server with shards or lower erasure_after, "
                        "or expect \"coded\" by a later time if the conversion is to run during it");
-    if (judges && classes.coded > 0 && run->features->shard_reads == 0 && expects_reads(run->scenario))
+    if (judges && classes.coded > 0 && run->features->coded_reads == 0 && expects_reads(run->scenario))
         SIM_UNCHECKED(run, "coding", "the expectation on reads met no coded block, because no client read one");
     if (judges && is_fast)
         judge_meetings(run, "fast", meets_fast, "met no block with the label fast; start it later");
@@ -387,8 +390,12 @@ static void on_block_read(struct sim_run *run, void *state, const struct sim_see
     const struct sim_node *reader = sim_host_user(seen->message->from);
 
     (void)when;
-    if (read != NULL && !run->over && reader != NULL && reader->role == DFS_ROLE_CLIENT)
-        ((struct sim_features *)state)->shard_reads += dfs_generation_is_shard(read->grant.block.generation);
+    if (read == NULL || run->over || reader == NULL || reader->role != DFS_ROLE_CLIENT)
+        return;
+    const struct dfs_block_id id = {read->grant.block.file, read->grant.block.index, read->grant.block.generation};
+    const struct sim_block *block = sim_copies_block(run->copies, &id);
+
+    ((struct sim_features *)state)->coded_reads += block != NULL && sim_shards_on(run, block, NULL) > 0;
 }
 
 static void on_asked(struct sim_run *run, void *state, const struct sim_operation *operation)

@@ -148,6 +148,19 @@ static void faults_must_meet_coded_blocks(void **state)
     REPORTS(CODING("1s", "") ",'expect':[{'coded':'other','by':'18s'}]", FAIL, "no block had been stored");
 }
 
+static void reads_must_meet_coded_blocks(void **state)
+{
+#define READS(path, kind) \
+    "'cluster':{'data':6,'clients':1,'config':{'erasure_after':'1s'}}," \
+    "'workload':[{'at':'1s','put':'cold','size':'500KB'}," PUT ",{'at':'18s','get':'" path "'}]," \
+    "'faults':[{'at':'2s','storage':'coded'},{'at':'17s','crash':'d1','for':'2s'}]," \
+    "'expect':[{'operations':'" kind "'},{'verified':'all'}]"
+    (void)state;
+    REPORTS(READS("cold", "get"), PASS);
+    REPORTS(READS("a", "get"), FAIL, "no client read one");
+    REPORTS(READS("a", "all"), FAIL, "no client read one");
+}
+
 /* Compares the figures of the last sample after its time and its servers: lost, under, over, whole coded, coded. */
 static void page_counts(const char *keys, const char *expected)
 {
@@ -290,6 +303,7 @@ int main(void)
         cmocka_unit_test(two_servers_have_a_witness),
         cmocka_unit_test(the_standby_is_in_sync),
         cmocka_unit_test(faults_must_meet_coded_blocks),
+        cmocka_unit_test(reads_must_meet_coded_blocks),
         cmocka_unit_test(the_page_counts_shards),
         cmocka_unit_test(times_after_the_end_are_refused),
         cmocka_unit_test(keys_without_effect_are_refused),
