@@ -28,9 +28,10 @@
 #define STREAM_SERVERS_MIN 3
 
 struct state {
-    bool is_promised;          /* a leader of this release has replied */
-    bool is_complete;          /* a server has applied the newest format */
-    dfs_time_ns pending_since; /* rule 4 or 5 is due; 0: neither is */
+    bool is_promised;             /* a leader of this release has replied */
+    bool is_complete;             /* a server has applied the newest format */
+    dfs_time_ns pending_since;    /* rule 4 or 5 is due; 0: neither is */
+    struct sim_host_set reported; /* the metadata servers that etcd has listed */
 };
 
 static bool has_features(const struct dfs_meta *meta, uint32_t features)
@@ -88,6 +89,13 @@ static void check_settings(struct sim_run *run, const struct sim_node *leader, b
     }
 }
 
+static void on_log(struct sim_run *run, void *arg, const struct sim_log_event *event)
+{
+    (void)run;
+    if (event->op->verb == DFS_LOG_TELL && event->status == DFS_OK)
+        sim_host_set_add(&((struct state *)arg)->reported, sim_host_index(event->host));
+}
+
 static void check_completion(struct sim_run *run, struct state *state, const struct sim_node *node)
 {
     const struct dfs_meta *meta = sim_host_machine(node->host);
@@ -96,7 +104,9 @@ static void check_completion(struct sim_run *run, struct state *state, const str
         has_features(meta, DFS_FEATURE_ACLS) && (run->cluster->options.features & DFS_FEATURE_ACLS) == 0;
     const struct sim_node *previous = listed_previous(run);
 
-    if (previous != NULL && (has_format || has_new_acls))
+    /* No leader can know a new server that is still fetching its first checkpoint. */
+    if (previous != NULL && (has_format || has_new_acls) &&
+        sim_host_set_has(&state->reported, sim_host_index(previous->host)))
         sim_run_violation(run, CHECKER, node->host, "%s, although %s runs the previous release",
                           has_format ? "the journal has the newest format" : "ACLs have begun",
                           sim_host_name(previous->host));
@@ -193,4 +203,5 @@ const struct sim_checker sim_checker_migration = {.name = CHECKER,
                                                             .messages_count = sizeof messages / sizeof messages[0],
                                                             .steps = 1u << DFS_ROLE_META,
                                                             .after_step = after_step,
+                                                            .log_happened = on_log,
                                                             .at_rest = at_rest}};
