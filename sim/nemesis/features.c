@@ -15,6 +15,7 @@
 /* What a fault found when it first had an effect. */
 struct meeting {
     bool has_begun;
+    bool has_ended;
     bool follows_label; /* a label had been set */
     bool is_streamed;
     bool ended_before_shards;
@@ -37,7 +38,7 @@ struct sim_features {
     dfs_time_ns streamed_at; /* DFS_NEVER: not yet */
     bool has_label;
     uint64_t auth2_requests;
-    uint64_t coded_reads;       /* by clients, before the audit */
+    uint64_t coded_reads;       /* by clients, during a fault */
     dfs_time_ns s3_asked_at;    /* the last request */
     struct sim_host_set asking; /* clients and gateways */
     struct meeting meetings[];  /* by fault */
@@ -178,9 +179,11 @@ static void on_fault(struct sim_run *run, void *state, size_t index, const struc
     const struct sim_node *node = host != NULL ? sim_host_user(host) : NULL;
 
     if (!begins) {
+        meeting->has_ended = true;
         meeting->ended_before_shards = !sim_copies_has_shards(run);
         return;
     }
+    meeting->has_ended = false;
     const bool is_new_host = host != NULL && !sim_host_set_has(&meeting->hosts, sim_host_index(host));
 
     if (meeting->has_begun && !recurs && !is_new_host)
@@ -342,7 +345,8 @@ static void end_classes(struct sim_run *run, bool judges)
                        "met no coded block; start it later, aim it at a server with shards or lower erasure_after, "
                        "or expect \"coded\" by a later time if the conversion is to run during it");
     if (judges && classes.coded > 0 && run->features->coded_reads == 0 && expects_reads(run->scenario))
-        SIM_UNCHECKED(run, "coding", "the expectation on reads met no coded block, because no client read one");
+        SIM_UNCHECKED(run, "coding",
+                      "no client read a coded block during a fault, so the expectation on reads met none");
     if (judges && is_fast)
         judge_meetings(run, "fast", meets_fast, "met no block with the label fast; start it later");
 }
@@ -384,6 +388,19 @@ static void end_auth2(struct sim_run *run, bool judges)
     }
 }
 
+/* A scenario without faults has only its quiet time to offer. */
+static bool is_quiet_between_faults(const struct sim_run *run)
+{
+    bool has_faults = false;
+
+    for (size_t i = 0; i < run->scenario->faults_count; i++) {
+        if (run->features->meetings[i].has_begun && !run->features->meetings[i].has_ended)
+            return false;
+        has_faults |= sim_fault_is_trouble(run->scenario->faults[i].kind);
+    }
+    return has_faults;
+}
+
 static void on_block_read(struct sim_run *run, void *state, const struct sim_seen *seen, unsigned when)
 {
     const struct dfs_m_block_read *read = seen->body;
@@ -395,7 +412,8 @@ static void on_block_read(struct sim_run *run, void *state, const struct sim_see
     const struct dfs_block_id id = {read->grant.block.file, read->grant.block.index, read->grant.block.generation};
     const struct sim_block *block = sim_copies_block(run->copies, &id);
 
-    ((struct sim_features *)state)->coded_reads += block != NULL && sim_shards_on(run, block, NULL) > 0;
+    ((struct sim_features *)state)->coded_reads +=
+        block != NULL && sim_shards_on(run, block, NULL) > 0 && !is_quiet_between_faults(run);
 }
 
 static void on_asked(struct sim_run *run, void *state, const struct sim_operation *operation)

@@ -157,8 +157,8 @@ static void reads_must_meet_coded_blocks(void **state)
     "'expect':[{'operations':'" kind "'},{'verified':'all'}]"
     (void)state;
     REPORTS(READS("cold", "get"), PASS);
-    REPORTS(READS("a", "get"), FAIL, "no client read one");
-    REPORTS(READS("a", "all"), FAIL, "no client read one");
+    REPORTS(READS("a", "get"), FAIL, "no client read a coded block");
+    REPORTS(READS("a", "all"), FAIL, "no client read a coded block");
 }
 
 /* Compares the figures of the last sample after its time and its servers: lost, under, over, whole coded, coded. */
