@@ -214,12 +214,16 @@ static bool expects_coding_after(const struct sim_scenario *scenario, dfs_time_n
     return false;
 }
 
+static bool is_read(unsigned kind)
+{
+    return kind == SIM_OP_GET || kind == SIM_OP_RANGE_GET || kind == SIM_OP_S3_GET;
+}
+
 static bool expects_reads(const struct sim_scenario *scenario)
 {
     for (const struct sim_expect *at = scenario->expects; at < scenario->expects + scenario->expects_count; at++) {
-        const bool has_reads = at->operations == SIM_OP_GET || at->operations == SIM_OP_RANGE_GET ||
-                               at->operations == SIM_OP_S3_GET || at->operations == SIM_OP_S3 ||
-                               at->operations == SIM_OP_ALL;
+        const unsigned kinds = (unsigned)at->operations;
+        const bool has_reads = kinds == SIM_OP_ALL || kinds == SIM_OP_S3 || is_read(kinds);
 
         if (at->kind == SIM_EXPECT_OPERATIONS && has_reads)
             return true;
@@ -388,7 +392,7 @@ static void end_auth2(struct sim_run *run, bool judges)
     }
 }
 
-/* A scenario without faults has only its quiet time to offer. */
+/* False for a scenario without faults, in which every read counts. */
 static bool is_quiet_between_faults(const struct sim_run *run)
 {
     bool has_faults = false;

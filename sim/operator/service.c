@@ -168,7 +168,11 @@ static void fail(struct sim_service *self, const struct outage *outage, const st
         const struct sim_node *other = server_at(self, i);
         const bool is_whole = outage->reach != ONE_SERVER && outage < outages + TOLERATED;
 
-        if (other == NULL || (node != NULL && other != node && !(is_whole && sim_machines_share(other, node))))
+        if (other == NULL)
+            continue;
+        const bool is_hit = node == NULL || other == node || (is_whole && sim_machines_share(other, node));
+
+        if (!is_hit)
             continue;
         if (outage < outages + TOLERATED)
             sim_host_set_add(&self->failed, i);
@@ -326,16 +330,17 @@ static unsigned roles_hit(const struct sim_service *self, const struct outage *o
     return roles;
 }
 
-/* Writes go on without a server that is absent, but one that refuses them needs a replacement. */
+/* Writes continue when a data server is down, but a full disk fails them unless there is a spare host. */
 static const struct outage *draw_outage(struct sim_service *self, const struct sim_node *node, uint32_t kinds)
 {
     const struct sim_cluster_options *cluster = &self->run->cluster->options;
     const bool has_spare =
         cluster->data - self->run->scenario->cluster.servers_per_host > cluster->settings.replication;
     const struct outage *outage = &outages[draw(self, kinds)];
+    const bool fits_roles = (roles_hit(self, outage, node) & ~outage->roles) == 0;
+    const bool stops_writes = node->role == DFS_ROLE_DATA && outage->is.kind == SIM_FAULT_DISK_FULL && !has_spare;
 
-    if ((roles_hit(self, outage, node) & ~outage->roles) != 0 ||
-        (node->role == DFS_ROLE_DATA && outage->is.kind == SIM_FAULT_DISK_FULL && !has_spare))
+    if (!fits_roles || stops_writes)
         return &outages[draw(self, DEATHS)];
     return outage;
 }

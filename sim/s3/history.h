@@ -60,7 +60,7 @@ struct sim_s3_watcher {
 struct sim_s3_history {
     struct sim_run *run;
     struct sim_s3_watcher watcher;
-    bool is_unwatched;           /* whoever sends requests from now on judges their changes */
+    bool is_unwatched;           /* the final commands and probes check their own results */
     struct sim_s3_state *states; /* the first is empty */
     size_t count;
     struct dfs_map files;

@@ -35,11 +35,12 @@ static struct probe *send_probe(struct sim_s3 *s3, const char *method, const cha
     struct sim_node *gateway = s3->run->cluster->gateways;
     struct probe *probe = dfs_arena_take(&s3->arena, 1, sizeof *probe);
     const bool is_put = strcmp(method, "PUT") == 0;
+    const char *body = is_put ? content : "";
     struct sim_s3_draft draft = {.arena = &s3->arena,
                                  .method = method,
                                  .path = path,
-                                 .body = (const uint8_t *)sim_s3_print(&s3->arena, "%s", is_put ? content : ""),
-                                 .body_bytes = is_put ? strlen(content) : 0,
+                                 .body = (const uint8_t *)sim_s3_print(&s3->arena, "%s", body),
+                                 .body_bytes = strlen(body),
                                  .key = sim_access_keys[SIM_KEY_OWNER].key,
                                  .secret = sim_access_keys[SIM_KEY_OWNER].secret,
                                  .now = sim_host_wall(gateway->host)};
