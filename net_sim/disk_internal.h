@@ -135,6 +135,7 @@ struct sim_disk {
     bool lacks_inodes;
     bool gone;
     bool was_listed_gone;
+    bool has_failed_sync;
     dfs_time_ns gone_at;
     struct sim_rotted *rotted;
     size_t rotted_count;

@@ -874,6 +874,7 @@ void sim_disk_carry_out(struct sim_disk_pending *pending)
     dfs_list_remove(&pending->of_disk);
     disk->pending_count--;
     if (pending->status != DFS_OK) {
+        disk->has_failed_sync |= pending->verb == DFS_DISK_SYNC;
         if (pending->verb == DFS_DISK_SYNC)
             sync_failed(disk, pending);
         sim_disk_capture_drop(pending);
@@ -1041,6 +1042,11 @@ dfs_time_ns sim_disk_rotted_at(const struct sim_disk *disk, const struct sim_fil
 dfs_time_ns sim_disk_vanished_at(const struct sim_disk *disk)
 {
     return disk->gone ? disk->gone_at : DFS_NEVER;
+}
+
+bool sim_disk_has_failed_sync(const struct sim_disk *disk)
+{
+    return disk->has_failed_sync;
 }
 
 bool sim_disk_seemed_empty(const struct sim_disk *disk)

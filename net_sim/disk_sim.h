@@ -183,6 +183,9 @@ dfs_time_ns sim_disk_rotted_at(const struct sim_disk *disk, const struct sim_fil
 /* The number of files that were created and not yet published, removed, forgotten or reopened. */
 size_t sim_disk_open_files(const struct sim_disk *disk);
 
+/* Whether a SYNC has ever failed, which may have lost pages. */
+bool sim_disk_has_failed_sync(const struct sim_disk *disk);
+
 /* When the disk vanished; DFS_NEVER: it has not. */
 dfs_time_ns sim_disk_vanished_at(const struct sim_disk *disk);
 

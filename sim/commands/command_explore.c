@@ -438,9 +438,9 @@ static int explore(struct wanted *wanted, const char *file)
     if (source.bytes == NULL)
         return sim_usage_error("explore requires a scenario file; randomly generated scenarios (\"swarm\") are too "
                                "large to search exhaustively");
-    source.recommended = wanted->recommended;
-    source.features = wanted->features;
-    source.is_private = wanted->is_private;
+    source.variant.recommended = wanted->recommended;
+    source.variant.features = wanted->features;
+    source.variant.is_private = wanted->is_private;
     wanted->explore.source = &source;
     if (sim_source_read(&source, wanted->explore.scope.seed, &scenario, &error) == DFS_OK)
         code = explore_scenario(wanted, &scenario);

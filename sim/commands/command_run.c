@@ -22,17 +22,7 @@ struct run_options {
     bool why_options; /* an option was given that only --why uses */
     bool seed_given;
     uint32_t suffixes;
-    uint32_t metadata;
-    bool recommended;
-    bool features;
-    bool is_private;
-    bool sealed;
-    bool write_behind;
-    bool s3;
-    bool trees;
-    bool mounts;
-    bool packs;
-    bool erasure;
+    struct sim_variant variant;
     uint64_t time_ns;
     uint64_t timeout_ns;
     struct sim_job job;
@@ -154,17 +144,7 @@ static bool writes_files(const struct sim_job *job)
 
 static const struct sim_option options[] = {
     SIM_OPTION_OWN_SEED(AT(job.seed), SIM_OPTION_SEEN_AT(struct run_options, seed_given)),
-    SIM_OPTION_METADATA(AT(metadata)),
-    SIM_OPTION_RECOMMENDED(AT(recommended), SIM_RECOMMENDED_OF_SWARM),
-    SIM_OPTION_FEATURES(AT(features), SIM_FEATURES_OF_SWARM),
-    SIM_OPTION_PRIVATE(AT(is_private)),
-    SIM_OPTION_SEALED(AT(sealed)),
-    SIM_OPTION_WRITE_BEHIND(AT(write_behind)),
-    SIM_OPTION_S3(AT(s3)),
-    SIM_OPTION_TREES(AT(trees)),
-    SIM_OPTION_MOUNTS(AT(mounts)),
-    SIM_OPTION_PACKS(AT(packs)),
-    SIM_OPTION_ERASURE(AT(erasure)),
+    SIM_OPTIONS_OF_VARIANT(offsetof(struct run_options, variant)),
     SIM_OPTION_JSON(AT(json), "print the result as a JSON object"),
     SIM_OPTION_TRACE(AT(job.trace_file), ""),
     SIM_OPTION_HTML(AT(job.html_file), ""),
@@ -245,17 +225,7 @@ static int command_run(const struct sim_command *command, const char *program, i
         return code;
     if (sim_source_load(&source, argv[first], &why) != DFS_OK)
         return sim_world_error("%s", why.text);
-    source.metadata = run.metadata;
-    source.recommended = run.recommended;
-    source.features = run.features;
-    source.is_private = run.is_private;
-    source.sealed = run.sealed;
-    source.write_behind = run.write_behind;
-    source.s3 = run.s3;
-    source.trees = run.trees;
-    source.mounts = run.mounts;
-    source.packs = run.packs;
-    source.erasure = run.erasure;
+    source.variant = run.variant;
     run.job.seconds_max = sim_command_seconds(run.timeout_ns);
     run.job.progress = isatty(STDERR_FILENO) == 1;
     if (!run.seed_given)
@@ -269,7 +239,7 @@ const struct sim_command sim_command_run = {
     .name = "run",
     .line =
         "run SCENARIO [--seed N] [--metadata N] [--recommended] [--features] [--private] [--sealed] [--write-behind] [--s3] "
-        "[--trees] [--mounts] [--packs] [--erasure] [--json] [--trace FILE] [--html FILE] [--pcap FILE] [--perfetto FILE] "
+        "[--trees] [--mounts] [--packs] [--erasure] [--with TEXT] [--json] [--trace FILE] [--html FILE] [--pcap FILE] [--perfetto FILE] "
         "[--twice] [--history FILE] [--record FILE] [--real] [--why]",
     .run = command_run,
     SIM_OPTIONS(options),

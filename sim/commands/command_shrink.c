@@ -11,34 +11,14 @@
 struct shrink_options {
     struct sim_shrink shrink;
     bool seed_given;
-    uint32_t metadata;
-    bool recommended;
-    bool features;
-    bool is_private;
-    bool sealed;
-    bool write_behind;
-    bool s3;
-    bool trees;
-    bool mounts;
-    bool packs;
-    bool erasure;
+    struct sim_variant variant;
 };
 
 #define AT(member) offsetof(struct shrink_options, shrink.member)
 
 static const struct sim_option options[] = {
     SIM_OPTION_OWN_SEED(AT(seed), SIM_OPTION_SEEN_AT(struct shrink_options, seed_given)),
-    SIM_OPTION_METADATA(offsetof(struct shrink_options, metadata)),
-    SIM_OPTION_RECOMMENDED(offsetof(struct shrink_options, recommended), SIM_RECOMMENDED_OF_SWARM),
-    SIM_OPTION_FEATURES(offsetof(struct shrink_options, features), SIM_FEATURES_OF_SWARM),
-    SIM_OPTION_PRIVATE(offsetof(struct shrink_options, is_private)),
-    SIM_OPTION_SEALED(offsetof(struct shrink_options, sealed)),
-    SIM_OPTION_WRITE_BEHIND(offsetof(struct shrink_options, write_behind)),
-    SIM_OPTION_S3(offsetof(struct shrink_options, s3)),
-    SIM_OPTION_TREES(offsetof(struct shrink_options, trees)),
-    SIM_OPTION_MOUNTS(offsetof(struct shrink_options, mounts)),
-    SIM_OPTION_PACKS(offsetof(struct shrink_options, packs)),
-    SIM_OPTION_ERASURE(offsetof(struct shrink_options, erasure)),
+    SIM_OPTIONS_OF_VARIANT(offsetof(struct shrink_options, variant)),
     {.name = "output",
      .letter = 'o',
      .argument = "FILE",
@@ -70,17 +50,7 @@ static int command_shrink(const struct sim_command *command, const char *program
         return sim_usage_error("shrink requires -o FILE for the minimized scenario");
     if (sim_source_load(&source, argv[first], &why) != DFS_OK)
         return sim_world_error("%s", why.text);
-    source.metadata = wanted.metadata;
-    source.recommended = wanted.recommended;
-    source.features = wanted.features;
-    source.is_private = wanted.is_private;
-    source.sealed = wanted.sealed;
-    source.write_behind = wanted.write_behind;
-    source.s3 = wanted.s3;
-    source.trees = wanted.trees;
-    source.mounts = wanted.mounts;
-    source.packs = wanted.packs;
-    source.erasure = wanted.erasure;
+    source.variant = wanted.variant;
     if (!wanted.seed_given)
         (void)sim_own_seed(&source, &shrink->seed);
     const enum dfs_status status = sim_shrink_run(shrink, &why);
@@ -100,7 +70,7 @@ static int command_shrink(const struct sim_command *command, const char *program
 const struct sim_command sim_command_shrink = {
     .name = "shrink",
     .line = "shrink SCENARIO --seed N -o SMALLER [--metadata N] [--recommended] [--features] [--private] [--sealed] "
-            "[--write-behind] [--s3] [--trees] [--mounts] [--packs] [--erasure] [-j N] [--time 100s]",
+            "[--write-behind] [--s3] [--trees] [--mounts] [--packs] [--erasure] [--with TEXT] [-j N] [--time 100s]",
     .run = command_shrink,
     SIM_OPTIONS(options),
     .before = "dfs-sim shrink SCENARIO --seed N -o SMALLER [options]    minimize a failing scenario\n\n"

@@ -12,17 +12,7 @@
 struct sweep_options {
     struct sim_sweep sweep;
     bool seeds_given;
-    uint32_t metadata;
-    bool recommended;
-    bool features;
-    bool is_private;
-    bool sealed;
-    bool write_behind;
-    bool s3;
-    bool trees;
-    bool mounts;
-    bool packs;
-    bool erasure;
+    struct sim_variant variant;
     uint64_t timeout_ns;
 };
 
@@ -78,17 +68,7 @@ static const struct sim_option options[] = {
              "\"A..\" starts at A and continues until --time expires;\n"
              "\"own\" runs each file with the seed that `run --record` or `shrink` wrote\n"
              "into its \"description\""},
-    SIM_OPTION_METADATA(offsetof(struct sweep_options, metadata)),
-    SIM_OPTION_RECOMMENDED(offsetof(struct sweep_options, recommended), SIM_RECOMMENDED_OF_SWARM),
-    SIM_OPTION_FEATURES(offsetof(struct sweep_options, features), SIM_FEATURES_OF_SWARM),
-    SIM_OPTION_PRIVATE(offsetof(struct sweep_options, is_private)),
-    SIM_OPTION_SEALED(offsetof(struct sweep_options, sealed)),
-    SIM_OPTION_WRITE_BEHIND(offsetof(struct sweep_options, write_behind)),
-    SIM_OPTION_S3(offsetof(struct sweep_options, s3)),
-    SIM_OPTION_TREES(offsetof(struct sweep_options, trees)),
-    SIM_OPTION_MOUNTS(offsetof(struct sweep_options, mounts)),
-    SIM_OPTION_PACKS(offsetof(struct sweep_options, packs)),
-    SIM_OPTION_ERASURE(offsetof(struct sweep_options, erasure)),
+    SIM_OPTIONS_OF_VARIANT(offsetof(struct sweep_options, variant)),
     SIM_OPTION_JOBS(AT(workers), SIM_WORKERS_MAX),
     SIM_OPTION_TIME(AT(time_ns), 0, "60s", "start no more seeds"),
     SIM_OPTION_TIMEOUT(offsetof(struct sweep_options, timeout_ns)),
@@ -122,13 +102,7 @@ static enum dfs_status source_read(const struct sim_sweep *sweep, struct sim_sou
     struct dfs_why why;
     enum dfs_status status = sim_source_load(source, file, &why);
 
-    source->metadata = wanted->metadata;
-    source->recommended = wanted->recommended;
-    source->features = wanted->features;
-    source->is_private = wanted->is_private;
-    source->sealed = wanted->sealed;
-    source->write_behind = wanted->write_behind;
-    source->s3 = wanted->s3;
+    source->variant = wanted->variant;
     *ret_error = (struct dfs_conf_error){.status = status};
     if (status != DFS_OK) {
         (void)snprintf(ret_error->text, sizeof ret_error->text, "%s", why.text);
@@ -179,18 +153,7 @@ static int command_sweep(const struct sim_command *command, const char *program,
             source_read(&wanted.sweep, &sources[i], mistake->file, &wanted, &mistake->error) != DFS_OK;
     }
     if (given == 0)
-        sources[0] = (struct sim_source){.file = "swarm",
-                                         .metadata = wanted.metadata,
-                                         .recommended = wanted.recommended,
-                                         .features = wanted.features,
-                                         .is_private = wanted.is_private,
-                                         .sealed = wanted.sealed,
-                                         .write_behind = wanted.write_behind,
-                                         .s3 = wanted.s3,
-                                         .trees = wanted.trees,
-                                         .mounts = wanted.mounts,
-                                         .packs = wanted.packs,
-                                         .erasure = wanted.erasure};
+        sources[0] = (struct sim_source){.file = "swarm", .variant = wanted.variant};
     wanted.sweep.seconds_max = sim_command_seconds(wanted.timeout_ns);
     wanted.sweep.sources = sources;
     wanted.sweep.sources_count = given > 0 ? given : 1;
@@ -207,7 +170,7 @@ const struct sim_command sim_command_sweep = {
     .name = "sweep",
     .line =
         "sweep [SCENARIO...] --seeds A..B [--metadata N] [--recommended] [--features] [--private] [--sealed] [--write-behind] "
-        "[--s3] [--trees] [--mounts] [--packs] [--erasure] [-j N] [--time 60s] [--first] [--shard I/N] [--json] [--junit FILE]",
+        "[--s3] [--trees] [--mounts] [--packs] [--erasure] [--with TEXT] [-j N] [--time 60s] [--first] [--shard I/N] [--json] [--junit FILE]",
     .run = command_sweep,
     SIM_OPTIONS(options),
     .before = "dfs-sim sweep [SCENARIO...] --seeds A..B [options]\n\n"
@@ -220,5 +183,5 @@ const struct sim_command sim_command_sweep = {
     .after = "The exit code is that of the worst run. From worst to best: 6 aborted, 5 nondeterministic, 1 failed,\n"
              "4 no progress, 3 vacuous, 0 passed (see dfs-sim run --help). A sweep without a scenario also exits\n"
              "with 3 if it tested too little: fewer than 15% of its runs had a data server failure and a\n"
-             "completed repair (5% with --write-behind, --s3, --trees or --mounts).\n",
+             "completed repair (5% with --write-behind, --s3, --trees or --mounts; none with --with).\n",
 };

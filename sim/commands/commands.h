@@ -3,6 +3,7 @@
 #define DFS_SIM_COMMANDS_COMMANDS_H
 
 #include "sim/commands/options.h"
+#include "sim/job/job.h"
 #include "sim/scenario/hosts.h"
 
 /*
@@ -55,15 +56,6 @@
      .min = 1, \
      .help = "kill a run that uses more CPU time than this, and count it as aborted (default: no limit)"}
 
-#define SIM_OPTION_METADATA(at) \
-    {.name = "metadata", \
-     .argument = "N", \
-     .type = SIM_OPTION_NUMBER_32, \
-     .offset = (at), \
-     .min = 1, \
-     .max = SIM_METADATA_MAX, \
-     .help = "use N metadata servers, overriding SCENARIO"}
-
 #define SIM_OPTION_FEATURES(at, swarm) \
     {.name = "features", \
      .type = SIM_OPTION_FLAG, \
@@ -84,47 +76,44 @@
      .offset = (at), \
      .help = "use the private mount mode, unless SCENARIO sets mount_mode or \"posix\" in \"mount\""}
 
-#define SIM_OPTION_SEALED(at) \
-    {.name = "sealed", \
-     .type = SIM_OPTION_FLAG, \
-     .offset = (at), \
-     .help = "turn on client-side encryption, overriding data_transport in SCENARIO"}
+#define SIM_OPTION_OF_VARIANT(at, member, word, what) \
+    {.name = word, .type = SIM_OPTION_FLAG, .offset = (at) + offsetof(struct sim_variant, member), .help = what}
 
-#define SIM_OPTION_S3(at) \
-    {.name = "s3", \
-     .type = SIM_OPTION_FLAG, \
-     .offset = (at), \
-     .help = "the swarm generates only clusters with S3 gateways, and mounts that use the same paths"}
+/* All options of a struct sim_variant. */
+#define SIM_OPTIONS_OF_VARIANT(at) \
+    {.name = "metadata", \
+     .argument = "N", \
+     .type = SIM_OPTION_NUMBER_32, \
+     .offset = (at) + offsetof(struct sim_variant, metadata), \
+     .min = 1, \
+     .max = SIM_METADATA_MAX, \
+     .help = "use N metadata servers, overriding SCENARIO"}, \
+        SIM_OPTION_RECOMMENDED((at) + offsetof(struct sim_variant, recommended), SIM_RECOMMENDED_OF_SWARM), \
+        SIM_OPTION_FEATURES((at) + offsetof(struct sim_variant, features), SIM_FEATURES_OF_SWARM), \
+        SIM_OPTION_PRIVATE((at) + offsetof(struct sim_variant, is_private)), \
+        SIM_OPTION_OF_VARIANT(at, sealed, "sealed", \
+                              "turn on client-side encryption, overriding data_transport in SCENARIO"), \
+        SIM_OPTION_OF_VARIANT( \
+            at, write_behind, "write-behind", \
+            "turn on write-behind in all mounts; the swarm then generates only clusters with mounts"), \
+        SIM_OPTION_OF_VARIANT( \
+            at, s3, "s3", "the swarm generates only clusters with S3 gateways, and mounts that use the same paths"), \
+        SIM_OPTION_OF_VARIANT( \
+            at, trees, "trees", \
+            "the swarm generates only scenarios with restores, copies, imports and mirrors of trees"), \
+        SIM_OPTION_OF_VARIANT(at, mounts, "mounts", "the swarm generates only clusters with mounts, in all modes"), \
+        SIM_OPTION_OF_VARIANT(at, packs, "packs", "the swarm generates only clusters that pack small blocks"), \
+        SIM_OPTION_OF_VARIANT(at, erasure, "erasure", \
+                              "the swarm generates only clusters that convert their blocks to shards"), \
+        {.name = "with", \
+         .argument = "TEXT", \
+         .type = SIM_OPTION_CUSTOM, \
+         .offset = (at) + offsetof(struct sim_variant, with), \
+         .read = sim_command_read_with, \
+         .help = "the swarm generates only scenarios that contain TEXT, such as start_on or lifecycle"}
 
-#define SIM_OPTION_ERASURE(at) \
-    {.name = "erasure", \
-     .type = SIM_OPTION_FLAG, \
-     .offset = (at), \
-     .help = "the swarm generates only clusters that convert their blocks to shards"}
-
-#define SIM_OPTION_PACKS(at) \
-    {.name = "packs", \
-     .type = SIM_OPTION_FLAG, \
-     .offset = (at), \
-     .help = "the swarm generates only clusters that pack small blocks"}
-
-#define SIM_OPTION_MOUNTS(at) \
-    {.name = "mounts", \
-     .type = SIM_OPTION_FLAG, \
-     .offset = (at), \
-     .help = "the swarm generates only clusters with mounts, in all modes"}
-
-#define SIM_OPTION_TREES(at) \
-    {.name = "trees", \
-     .type = SIM_OPTION_FLAG, \
-     .offset = (at), \
-     .help = "the swarm generates only scenarios with restores, copies, imports and mirrors of trees"}
-
-#define SIM_OPTION_WRITE_BEHIND(at) \
-    {.name = "write-behind", \
-     .type = SIM_OPTION_FLAG, \
-     .offset = (at), \
-     .help = "turn on write-behind in all mounts; the swarm then generates only clusters with mounts"}
+/* Reads the value of --with into a struct sim_variant's `with`. */
+bool sim_command_read_with(void *with, const char *text, struct dfs_why *ret_why);
 
 #define SIM_OPTION_FILE(word, at, what) \
     {.name = word, .argument = "FILE", .type = SIM_OPTION_OUTPUT, .offset = (at), .help = what}

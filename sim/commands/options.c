@@ -221,7 +221,7 @@ static bool take(const struct sim_option *option, void *base, const char *text, 
             memcpy(field, &position, sizeof position);
         break;
     case SIM_OPTION_CUSTOM:
-        taken = option->read(base, text, ret_why);
+        taken = option->read(field, text, ret_why);
         break;
     }
     if (taken && option->seen > 0)

@@ -37,7 +37,7 @@ struct sim_option {
     uint64_t min;             /* of numbers; of durations: 1 if 0 is not allowed */
     uint64_t max;             /* of numbers; INT64_MAX: the largest number of JSON */
     const char *const *words; /* WORD: the choices; NULL ends the list */
-    /* CUSTOM: reads `text` into the command's struct. On false, *ret_why has the error to print after "--name: ". */
+    /* CUSTOM: reads `text` into what is at `offset`. On false, *ret_why has the error to print after "--name: ". */
     bool (*read)(void *base, const char *text, struct dfs_why *ret_why);
     const char *help; /* lines; NULL: not listed */
 };

@@ -180,6 +180,15 @@ static bool discards_part(const struct sim_history *history, const struct dfs_me
     return ret->path.count > strlen(prefix) && memcmp(ret->path.at, prefix, strlen(prefix)) == 0;
 }
 
+/* The model follows the newest leader. If that one dies before it commits, its successor can inherit this batch. */
+static void note_unseen(const struct sim_history *history, const struct dfs_meta *meta, uint64_t batch)
+{
+    for (struct sim_epoch *epoch = history->epoch->older; epoch != NULL; epoch = epoch->older) {
+        if (meta->lead->has_led && epoch->mark == meta->mark && epoch->unseen_batch == 0)
+            epoch->unseen_batch = batch;
+    }
+}
+
 void sim_history_on_appended(void *arg, const struct dfs_meta *meta, uint32_t type, const void *record)
 {
     struct sim_history *history = arg;
@@ -194,8 +203,10 @@ void sim_history_on_appended(void *arg, const struct dfs_meta *meta, uint32_t ty
         if (!history->deciding.is_modeled)
             history->deciding.request.operation = ((const struct meta_r_outcome *)record)->operation;
     }
-    if (!sim_history_is_leader(history, meta))
+    if (!sim_history_is_leader(history, meta)) {
+        note_unseen(history, meta, change.batch);
         return;
+    }
     if (!change_of(history, type, record, &change.request) &&
         !(type == META_RECORD_PLACE_2 && discards_part(history, meta, record, path, &change.request)))
         return;

@@ -228,12 +228,18 @@ static void on_began(void *arg, const struct dfs_meta *meta, uint64_t mark, uint
         return; /* another server has claimed the journal since */
     while (parent->mark != mark && parent->older != NULL)
         parent = parent->older;
+    if (parent->unseen_batch != 0 && parent->unseen_batch <= batch && !history->has_failed) {
+        history->has_failed = true;
+        SIM_UNCHECKED(history->run, "history",
+                      "a leader has inherited the changes of a deposed one, so later replies were not compared with "
+                      "the model");
+    }
     struct sim_change *last = parent->last;
     struct sim_epoch *epoch = sim_history_alloc(history, sizeof *epoch);
 
     while (last != NULL && last->index >= parent->inherited && last->batch > batch)
         last = last->previous;
-    *epoch = (struct sim_epoch){meta->mark, last == NULL ? 0 : last->index + 1, last, history->epoch};
+    *epoch = (struct sim_epoch){meta->mark, last == NULL ? 0 : last->index + 1, last, .older = history->epoch};
     history->epoch = epoch;
     history->is_compared = false;
     if (last != sim_history_last(history))

@@ -16,6 +16,7 @@ struct sim_epoch {
     uint64_t mark;
     size_t inherited;        /* the number of changes with which it began */
     struct sim_change *last; /* NULL: there are none */
+    uint64_t unseen_batch;   /* the first that its leader has appended to after the next period began; 0: none */
     struct sim_epoch *older;
 };
 

@@ -16,6 +16,7 @@
 #include "sim/swarm/swarm.h"
 #include "sim/report/trace_file.h"
 #include "sim/report/report.h"
+#include "sim/scenario/scenario_write.h"
 #include "sim/world/memo.h"
 
 #include <errno.h>
@@ -46,16 +47,30 @@ void sim_source_close(struct sim_source *source)
 
 void sim_source_words(const struct sim_source *source, char words[SIM_SOURCE_WORDS_BYTES])
 {
-    char metadata[sizeof " --metadata 255"] = "";
+    const struct sim_variant *variant = &source->variant;
+    const struct {
+        bool is_given;
+        const char *option;
+    } flags[] = {{variant->recommended, " --recommended"},
+                 {variant->features, " --features"},
+                 {variant->is_private, " --private"},
+                 {variant->sealed, " --sealed"},
+                 {variant->write_behind, " --write-behind"},
+                 {variant->s3, " --s3"},
+                 {variant->trees, " --trees"},
+                 {variant->mounts, " --mounts"},
+                 {variant->packs, " --packs"},
+                 {variant->erasure, " --erasure"},
+                 {variant->with[0] != '\0', " --with "}};
 
-    if (source->metadata > 0)
-        (void)snprintf(metadata, sizeof metadata, " --metadata %u", (uint8_t)source->metadata);
-    (void)snprintf(words, SIM_SOURCE_WORDS_BYTES, "%s%s%s%s%s%s%s%s%s%s%s", metadata,
-                   source->recommended ? " --recommended" : "", source->features ? " --features" : "",
-                   source->is_private ? " --private" : "", source->sealed ? " --sealed" : "",
-                   source->write_behind ? " --write-behind" : "", source->s3 ? " --s3" : "",
-                   source->trees ? " --trees" : "", source->mounts ? " --mounts" : "", source->packs ? " --packs" : "",
-                   source->erasure ? " --erasure" : "");
+    words[0] = '\0';
+    if (variant->metadata > 0)
+        (void)snprintf(words, SIM_SOURCE_WORDS_BYTES, " --metadata %u", variant->metadata);
+    for (size_t i = 0; i < sizeof flags / sizeof flags[0]; i++) {
+        if (flags[i].is_given)
+            strncat(words, flags[i].option, SIM_SOURCE_WORDS_BYTES - 1 - strlen(words));
+    }
+    strncat(words, variant->with, SIM_SOURCE_WORDS_BYTES - 1 - strlen(words));
 }
 
 /* Names a scenario after its file: "sim/scenarios/crash-one-node.json" gives "crash-one-node". */
@@ -69,40 +84,53 @@ static void name_after(const char *file, char name[SIM_NAME_BYTES])
     dfs_quote_into(name, SIM_NAME_BYTES, stem, count);
 }
 
-static bool has_wanted(const struct sim_source *source, const struct sim_scenario *scenario)
+static bool has_wanted(const struct sim_variant *variant, const struct sim_scenario *scenario)
 {
-    if (source->recommended && !sim_scenario_is_default(scenario))
-        return false;
-    if (source->features && sim_scenario_is_migrated(scenario))
-        return false;
-    return (!source->s3 || scenario->s3.gateways > 0) && (!source->trees || scenario->trees.runs > 0) &&
-           (!source->mounts || sim_scenario_mounts(scenario) > 0) &&
-           (!source->packs || sim_scenario_has_packs(scenario)) &&
-           (!source->erasure || sim_scenario_may_code(scenario)) &&
-           (!(source->write_behind || source->s3) || sim_scenario_mounts(scenario) > 0);
+    const bool needs_mounts = variant->mounts || variant->write_behind || variant->s3;
+    const bool lacks[] = {variant->recommended && !sim_scenario_is_default(scenario),
+                          variant->features && sim_scenario_is_migrated(scenario),
+                          variant->s3 && scenario->s3.gateways == 0,
+                          variant->trees && scenario->trees.runs == 0,
+                          variant->packs && !sim_scenario_has_packs(scenario),
+                          variant->erasure && !sim_scenario_may_code(scenario),
+                          needs_mounts && sim_scenario_mounts(scenario) == 0};
+
+    return memchr(lacks, true, sizeof lacks) == NULL;
 }
 
-static bool is_wanted(const struct sim_source *source, uint64_t seed)
+static bool has_text(const struct sim_scenario *scenario, const char *wanted)
+{
+    char *text = sim_scenario_text(scenario);
+    const bool has = strstr(text, wanted) != NULL;
+
+    dfs_free(text);
+    return has;
+}
+
+static bool is_wanted(const struct sim_variant *variant, uint64_t seed)
 {
     struct sim_scenario words;
 
-    sim_swarm_words(seed, source->metadata, &words);
-    const bool has = has_wanted(source, &words);
+    sim_swarm_words(seed, variant->metadata, &words);
+    const bool has = has_wanted(variant, &words) && (variant->with[0] == '\0' || has_text(&words, variant->with));
 
     sim_scenario_close(&words);
     return has;
 }
 
-static enum dfs_status source_read(const struct sim_source *source, uint64_t seed, struct sim_scenario *ret_scenario,
-                                   struct dfs_conf_error *ret_error)
-{
-    if (source->bytes == NULL) {
-        uint64_t drawn = seed;
+/* What one seed in a thousand has is missed once in 500 million searches. */
+#define DRAWS_MAX 20000
 
-        while (!is_wanted(source, drawn))
-            drawn += UINT64_C(1) << 40;
-        sim_swarm_draw(drawn, source->metadata, ret_scenario);
-        if (source->is_private) {
+static enum dfs_status swarm_read(const struct sim_variant *variant, uint64_t seed, struct sim_scenario *ret_scenario,
+                                  struct dfs_conf_error *ret_error)
+{
+    for (uint64_t i = 0; i < DRAWS_MAX; i++) {
+        const uint64_t drawn = seed + (i << 40);
+
+        if (!is_wanted(variant, drawn))
+            continue;
+        sim_swarm_draw(drawn, variant->metadata, ret_scenario);
+        if (variant->is_private) {
             ret_scenario->cluster.settings.mount_mode = DFS_MOUNT_PRIVATE;
             ret_scenario->cluster.mount.posix = 0;
         }
@@ -110,8 +138,23 @@ static enum dfs_status source_read(const struct sim_source *source, uint64_t see
             sim_swarm_name(seed, ret_scenario);
         return DFS_OK;
     }
-    const struct sim_overrides overrides = {
-        .metadata = source->metadata, .recommended = source->recommended, .is_private = source->is_private};
+    sim_scenario_init(ret_scenario);
+    *ret_error = (struct dfs_conf_error){.status = DFS_BAD_CONFIG};
+    (void)snprintf(ret_error->text, sizeof ret_error->text,
+                   "none of %d scenarios of the swarm has all that the options require; remove one, or check the "
+                   "spelling after --with",
+                   DRAWS_MAX);
+    return DFS_BAD_CONFIG;
+}
+
+static enum dfs_status source_read(const struct sim_source *source, uint64_t seed, struct sim_scenario *ret_scenario,
+                                   struct dfs_conf_error *ret_error)
+{
+    if (source->bytes == NULL)
+        return swarm_read(&source->variant, seed, ret_scenario, ret_error);
+    const struct sim_overrides overrides = {.metadata = source->variant.metadata,
+                                            .recommended = source->variant.recommended,
+                                            .is_private = source->variant.is_private};
     const enum dfs_status status =
         sim_scenario_read_with(ret_scenario, source->file, source->bytes, source->count, seed, overrides, ret_error);
 
@@ -129,9 +172,9 @@ enum dfs_status sim_source_read(const struct sim_source *source, uint64_t seed, 
 {
     const enum dfs_status status = source_read(source, seed, ret_scenario, ret_error);
 
-    if (source->write_behind)
+    if (source->variant.write_behind)
         ret_scenario->cluster.mount.write_behind = true;
-    if (source->sealed)
+    if (source->variant.sealed)
         ret_scenario->cluster.settings.data_transport = DFS_SETTING_DATA_TRANSPORT_SEALED;
     return status;
 }

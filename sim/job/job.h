@@ -10,11 +10,9 @@
 
 #include <sys/types.h>
 
-/* The source of a scenario: a file, or with `bytes` NULL the swarm. */
-struct sim_source {
-    const char *file;
-    char *bytes;
-    size_t count;
+/* What the command line changes in a scenario, or demands of the swarm's seeds. */
+#define SIM_VARIANT_TEXT_BYTES 64
+struct sim_variant {
     uint32_t metadata; /* servers, whatever the scenario says (--metadata); 0: as it says */
     bool recommended;  /* sets that key of a file; every seed of the swarm has the default cluster (--recommended) */
     bool is_private;   /* mount_mode is private, unless a file chooses the modes (--private) */
@@ -26,10 +24,19 @@ struct sim_source {
     bool mounts;       /* every seed of the swarm has mounts (--mounts) */
     bool erasure;      /* every seed of the swarm converts blocks to shards (--erasure) */
     bool packs;        /* every seed of the swarm has packs (--packs) */
+    char with[SIM_VARIANT_TEXT_BYTES]; /* every seed of the swarm has this text; it needs no quotes (--with) */
+};
+
+/* The source of a scenario: a file, or with `bytes` NULL the swarm. */
+struct sim_source {
+    const char *file;
+    char *bytes;
+    size_t count;
+    struct sim_variant variant;
 };
 
 /* The options that repeat this, for commands that are shown: " --metadata 2 --sealed" or "". */
-#define SIM_SOURCE_WORDS_BYTES 128
+#define SIM_SOURCE_WORDS_BYTES (128 + SIM_VARIANT_TEXT_BYTES)
 void sim_source_words(const struct sim_source *source, char words[SIM_SOURCE_WORDS_BYTES]);
 
 /* Loads a file; "swarm" where no file of this name is there is the swarm. IO: ret_why. */

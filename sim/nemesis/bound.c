@@ -17,6 +17,7 @@
 #define CLIENT_PATIENCE_NS (2 * DFS_SECONDS)
 #define STANDBY_PATIENCE_NS (250 * DFS_MILLISECONDS)
 #define LEADER_DISK_PATIENCE_NS (20 * DFS_SECONDS)
+#define DATA_DISK_PATIENCE_NS (10 * DFS_SECONDS)
 #define EVICTION_INTERVALS 3
 
 struct work {
@@ -60,9 +61,14 @@ static dfs_duration_ns wait_for_data(const struct sim_run *run, enum symptom sym
     if ((work.needs & SIM_NEEDS_WRITE) == 0)
         return (dfs_duration_ns)wait_ns;
     wait_ns += EVICTION_INTERVALS * settings->heartbeat_interval_ns + (int64_t)(2 * CLIENT_BACK_OFF_NS);
-    if (symptom == IS_STUCK)
-        wait_ns += rounds * settings->request_timeout_ns;
-    return (dfs_duration_ns)wait_ns;
+    if (symptom != IS_STUCK)
+        return (dfs_duration_ns)wait_ns;
+    /* Without a spare host, blocks go to that server until it reports that its disk hangs. */
+    const struct sim_cluster_words *cluster = &run->scenario->cluster;
+    const bool has_spare = cluster->data - cluster->servers_per_host >= cluster->replication;
+    const dfs_duration_ns timeouts_ns = (dfs_duration_ns)(rounds * settings->request_timeout_ns);
+
+    return (dfs_duration_ns)wait_ns + (has_spare ? timeouts_ns : dfs_time_max(timeouts_ns, DATA_DISK_PATIENCE_NS));
 }
 
 static dfs_duration_ns wait_for_leader(const struct sim_run *run, enum symptom symptom)

@@ -19,6 +19,7 @@ struct sim_healer {
     struct sim_console console;
     struct sim_host_set unlogged; /* data servers */
     dfs_time_ns asks_at;
+    dfs_time_ns counted_at; /* when the leader last had orphans */
 };
 
 static void on_removed(struct sim_run *run, void *arg, const struct sim_seen *seen, unsigned when)
@@ -64,7 +65,10 @@ static bool has_no_orphans(struct sim_healer *healer, struct sim_run *run, const
                 remove_orphans(healer, run, group->mark);
         }
     }
-    return has_none;
+    if (!has_none)
+        healer->counted_at = sim_world_now(run->world);
+    /* It forgets them when it decides to ask for an inventory, but that request waits for the journal. */
+    return healer->counted_at == 0 || sim_world_now(run->world) - healer->counted_at >= REPEAT_NS;
 }
 
 static bool at_rest(struct sim_run *run, void *arg, char *why, size_t room)

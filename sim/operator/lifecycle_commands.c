@@ -274,6 +274,9 @@ void life_move_directory(struct sim_lifecycle *life)
     life_survey(life);
 }
 
+/* An idle mount learns of the first quota when it renews its session, and accepts any write until then. */
+#define QUOTA_NOTICE_NS (2500 * DFS_MILLISECONDS)
+
 /* A quota is full or nearly so when it is set, and the next call removes it. */
 void life_set_quota(struct sim_lifecycle *life)
 {
@@ -289,4 +292,6 @@ void life_set_quota(struct sim_lifecycle *life)
     model->files_max = sets && limits_files ? usage.files : DFS_UNLIMITED;
     model->bytes_max = sets && !limits_files ? usage.bytes + life_draw(life, LIFE_NEW_BYTES_MAX) : DFS_UNLIMITED;
     sim_quota_set(life->owner, life_zone(SIM_ACCESS_BOTH), model->files_max, model->bytes_max);
+    if (sets)
+        sim_console_sleep(life->owner, QUOTA_NOTICE_NS);
 }

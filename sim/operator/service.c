@@ -339,8 +339,10 @@ static const struct outage *draw_outage(struct sim_service *self, const struct s
     const struct outage *outage = &outages[draw(self, kinds)];
     const bool fits_roles = (roles_hit(self, outage, node) & ~outage->roles) == 0;
     const bool stops_writes = node->role == DFS_ROLE_DATA && outage->is.kind == SIM_FAULT_DISK_FULL && !has_spare;
+    /* A server that the leader still reaches may be left with the only replica that a file asks for. */
+    const bool hides_only_replica = outage->is.firewall && self->run->cluster->replicated.least == 1;
 
-    if (!fits_roles || stops_writes)
+    if (!fits_roles || stops_writes || hides_only_replica)
         return &outages[draw(self, DEATHS)];
     return outage;
 }

@@ -8,6 +8,7 @@
 #include "core/meta/snapshots/take.h"
 #include "core/wire/snapshot.h"
 #include "net_sim/prf.h"
+#include "sim/history/history.h"
 #include "sim/nemesis/heal.h"
 #include "sim/nemesis/nemesis.h"
 #include "sim/operator/activities.h"
@@ -436,7 +437,7 @@ static void act(struct sim_snapshotter *self, const struct meta_namespace *ns)
 {
     const uint32_t choice = draw(self, 10);
 
-    if (self->snapshot != NULL)
+    if (self->snapshot != NULL && sim_history_is_valid(self->console.run->history))
         judge(self, ns);
     sim_console_report(&self->console, "snapshots");
     self->snapshot = NULL;

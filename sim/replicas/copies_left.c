@@ -222,8 +222,9 @@ static bool was_one_taken(struct sim_run *run, const struct sim_block *block)
         struct sim_host *host = run->copies->hosts[block->holders[i].data];
         const struct sim_disk *disk = sim_host_disk(host);
         const struct sim_file *file = sim_block_file(disk, SIM_NOW, block);
+        const bool has_lost_cache = !sim_host_is_up(host) || sim_host_lives(host) > 1 || sim_disk_has_failed_sync(disk);
 
-        if (block->is_async && (!sim_host_is_up(host) || sim_host_lives(host) > 1))
+        if (block->is_async && has_lost_cache)
             return true;
         if (file == NULL && sim_packed_was_damaged(disk, &block->id))
             return true;

@@ -53,7 +53,7 @@ static bool is_same_version(uint64_t code, uint64_t other)
     return dfs_object_has_id(code) && dfs_object_has_id(other) && dfs_object_order(code) == dfs_object_order(other);
 }
 
-/* The change that has first covered the expired old version, or an earlier one. NULL: there is none. */
+/* Of the changes that may have covered the expired old version, the one with the earliest date. NULL: there is none. */
 static const struct sim_change *find_covering(const struct sim_change *expiry)
 {
     const struct sim_change *covering = NULL;
@@ -63,7 +63,8 @@ static const struct sim_change *find_covering(const struct sim_change *expiry)
             continue;
         if (is_same_version(at->request.versions.added, expiry->request.versions.named))
             break;
-        covering = at;
+        if (covering == NULL || at->request.wall_ns <= covering->request.wall_ns)
+            covering = at;
     }
     return covering;
 }

@@ -154,8 +154,8 @@ static json_t *head_json(const struct sim_explore_options *options)
                      (json_int_t)scope->seed, "from_ns", (json_int_t)scope->from, "until_ns", (json_int_t)scope->until,
                      "crashes", (int)scope->crashes, "losses", (int)scope->losses, "timeouts", (int)scope->timeouts,
                      "late", (int)scope->late, "unsynced", (int)scope->unsynced, "disks", (int)scope->disks, "pause_ns",
-                     (json_int_t)scope->pause_ns, "hosts", hosts, "recommended", (int)options->source->recommended,
-                     "private", (int)options->source->is_private);
+                     (json_int_t)scope->pause_ns, "hosts", hosts, "recommended",
+                     (int)options->source->variant.recommended, "private", (int)options->source->variant.is_private);
 }
 
 json_t *sim_schedule_make(const struct sim_explore_options *options, const struct sim_explore_result *result)
@@ -363,11 +363,12 @@ static int replay_scope(const struct sim_replay *replay, const struct sim_source
 static int replay_document(const struct sim_replay *replay, const json_t *document)
 {
     char *text = json_dumps(json_object_get(document, "scenario"), JSON_REAL_PRECISION(15));
-    const struct sim_source source = {.file = replay->file,
-                                      .bytes = text,
-                                      .count = text != NULL ? strlen(text) : 0,
-                                      .is_private = json_is_true(json_object_get(document, "private")),
-                                      .recommended = json_is_true(json_object_get(document, "recommended"))};
+    const struct sim_source source = {
+        .file = replay->file,
+        .bytes = text,
+        .count = text != NULL ? strlen(text) : 0,
+        .variant = {.is_private = json_is_true(json_object_get(document, "private")),
+                    .recommended = json_is_true(json_object_get(document, "recommended"))}};
     struct sim_scope_options options;
     const char *key = text != NULL ? options_of(document, &options) : "scenario";
     int code = 2;

@@ -686,11 +686,12 @@ int sim_sweep_run(const struct sim_sweep *sweep)
         return code;
     code = exit_code(&state.totals);
     /* Few aimed seeds have both, and most clusters with mounts or gateways are those of aimed seeds. */
-    const bool is_aimed = is_swarm(sweep) && (sweep->sources[0].write_behind || sweep->sources[0].s3 ||
-                                              sweep->sources[0].trees || sweep->sources[0].mounts);
+    const struct sim_variant *variant = &sweep->sources[0].variant;
+    const bool is_aimed = variant->write_behind || variant->s3 || variant->trees || variant->mounts;
     const unsigned percent = is_aimed ? 5 : 15;
+    const bool needs_repairs = is_swarm(sweep) && variant->with[0] == '\0';
 
-    if (code == 0 && is_swarm(sweep) && state.totals.seeds_repaired * 100 < state.totals.seeds * percent) {
+    if (code == 0 && needs_repairs && state.totals.seeds_repaired * 100 < state.totals.seeds * percent) {
         (void)fprintf(stderr,
                       "dfs-sim: vacuous (too little was tested): only %" PRIu64 " of %" PRIu64
                       " seeds had an evicted data server and a completed repair, but at least %u%% must; try more "

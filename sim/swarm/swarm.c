@@ -257,9 +257,22 @@ static void allow_for_queues(struct sim_scenario *scenario)
 
 void sim_swarm_name(uint64_t seed, struct sim_scenario *scenario)
 {
+    char rest[SIM_TEXT_BYTES / 2];
+
+    (void)snprintf(rest, sizeof rest, "%.*s", (int)sizeof rest - 1,
+                   scenario->description + strcspn(scenario->description, "."));
     (void)snprintf(scenario->name, sizeof scenario->name, "swarm-%llu", (unsigned long long)seed);
     (void)snprintf(scenario->description, sizeof scenario->description,
-                   "Randomly generated scenario (swarm) for seed %llu.", (unsigned long long)seed);
+                   "Randomly generated scenario (swarm) for seed %llu%s", (unsigned long long)seed,
+                   rest[0] != '\0' ? rest : ".");
+}
+
+void sim_swarm_describe(struct swarm *swarm, const char *what, const char *name)
+{
+    char *description = swarm->scenario->description;
+    const size_t bytes = strlen(description);
+
+    (void)snprintf(description + bytes, SIM_TEXT_BYTES - bytes, " %s %s.", what, name);
 }
 
 static uint32_t metadata_servers(const struct swarm *swarm)
@@ -304,6 +317,9 @@ void sim_swarm_words(uint64_t seed, uint32_t metadata, struct sim_scenario *scen
         scenario->admin.outages = scenario->admin.reboots = 0; /* no host is safe to stop */
     if (scenario->cluster.bounds.data_peers_out < scenario->cluster.data)
         scenario->admin.outages = scenario->admin.reboots = 0; /* a dead peer could occupy the last connection */
+    if (scenario->cluster.bounds.meta_upload_vain < PLACEMENTS_FEW)
+        scenario->admin.outages = scenario->admin.reboots =
+            0; /* an upload would give up before a hung disk is noticed */
     allow_for_queues(scenario);
     allow_for_operator(scenario);
 }

@@ -18,7 +18,7 @@ void sim_swarm_draw(uint64_t seed, uint32_t metadata, struct sim_scenario *scena
 /* The same before it is read: as sim_scenario_text writes it, with `repeat` and the like. It cannot be run. */
 void sim_swarm_words(uint64_t seed, uint32_t metadata, struct sim_scenario *scenario);
 
-/* Sets the name and description to those of this seed. */
+/* Sets the name, and the first sentence of the description, to those of this seed. */
 void sim_swarm_name(uint64_t seed, struct sim_scenario *scenario);
 
 #endif

@@ -566,10 +566,8 @@ void sim_swarm_aimed(struct swarm *swarm)
 {
     struct storm storm = {swarm, DRAW_AIMED, 0};
     const struct topic *topic = draw_topic(&storm);
-    char *description = swarm->scenario->description;
-    const size_t bytes = strlen(description);
 
-    (void)snprintf(description + bytes, SIM_TEXT_BYTES - bytes, " It is aimed at %s.", topic->name);
+    sim_swarm_describe(swarm, "It is aimed at", topic->name);
     small_cluster(&storm);
     topic->draw(&storm);
     if (topic->machines != NULL)

@@ -266,7 +266,7 @@ void sim_swarm_broad(struct swarm *swarm)
     unlike_hosts(storm);
     if (swarm->is_scripted)
         return;
-    if (one_in(storm, 6))
+    if (one_in(storm, 6) && admin->commands + admin->quotas + admin->lifecycle == 0) /* their models keep the trash */
         fill_disks(storm);
     sim_swarm_erasure(swarm);
     sim_swarm_async(swarm);

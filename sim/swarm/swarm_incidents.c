@@ -264,16 +264,27 @@ static void passed_on_slowly(struct storm *storm)
 void sim_swarm_incident(struct swarm *swarm)
 {
     static const struct incident {
+        const char *name;
         void (*draw)(struct storm *storm);
         int64_t weight;
         int64_t metadata;  /* the fewest servers */
         bool takes_others; /* any features, commands and faults */
     } incidents[] = {
-        {meta_on_nothing, 2, 1, false},    {meta_on_backup, 3, 1, false},         {backup_restored, 3, 1, false},
-        {journal_lost, 4, 2, false},       {metadata_damaged, 3, 2, false},       {sim_storm_rollback, 3, 3, false},
-        {clock_and_trash, 1, 1, false},    {all_reads_fail, 3, 1, true},          {drained_and_off, 2, 1, false},
-        {late_commit, 2, 1, false},        {back_while_others_fail, 2, 1, false}, {passed_on_slowly, 1, 1, false},
-        {sim_storm_disputes, 6, 1, false}, {sim_storm_forgery, 2, 1, false},      {sim_storm_power_cuts, 6, 1, true},
+        {"meta_on_nothing", meta_on_nothing, 2, 1, false},
+        {"meta_on_backup", meta_on_backup, 3, 1, false},
+        {"backup_restored", backup_restored, 3, 1, false},
+        {"journal_lost", journal_lost, 4, 2, false},
+        {"metadata_damaged", metadata_damaged, 3, 2, false},
+        {"rollback", sim_storm_rollback, 3, 3, false},
+        {"clock_and_trash", clock_and_trash, 1, 1, false},
+        {"all_reads_fail", all_reads_fail, 3, 1, true},
+        {"drained_and_off", drained_and_off, 2, 1, false},
+        {"late_commit", late_commit, 2, 1, false},
+        {"back_while_others_fail", back_while_others_fail, 2, 1, false},
+        {"passed_on_slowly", passed_on_slowly, 1, 1, false},
+        {"disputes", sim_storm_disputes, 6, 1, false},
+        {"forgery", sim_storm_forgery, 2, 1, false},
+        {"power_cuts", sim_storm_power_cuts, 6, 1, true},
     };
     struct storm storm = {swarm, DRAW_INCIDENT, 0};
     const struct incident *chosen = incidents;
@@ -285,5 +296,6 @@ void sim_swarm_incident(struct swarm *swarm)
             chosen = incident;
     }
     swarm->is_scripted = !chosen->takes_others;
+    sim_swarm_describe(swarm, "It has the incident", chosen->name);
     chosen->draw(&storm);
 }

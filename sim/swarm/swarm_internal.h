@@ -136,6 +136,7 @@ static inline const struct dfs_keytable *swarm_entries(const char *list)
 /* swarm.c */
 void sim_swarm_bounds(const struct swarm *swarm, const char *prefix, uint32_t one_in); /* of the internal limits */
 struct sim_work *sim_swarm_step(struct swarm *swarm, enum sim_operation_kind kind, int64_t at_ns, const char *path);
+void sim_swarm_describe(struct swarm *swarm, const char *what, const char *name); /* adds a sentence */
 void sim_swarm_holds_nothing(struct swarm *swarm);       /* leaves out the files that the cluster begins with */
 void sim_swarm_allow_losses(struct swarm *swarm);        /* the checkers still object to any that no fault explains */
 void sim_swarm_prefer_one_metadata(struct swarm *swarm); /* a shared journal makes an older disk harmless */

@@ -213,13 +213,18 @@ static enum dfs_status local_finish(void *arg, uint64_t sink, bool commit)
     return DFS_OK;
 }
 
+static bool is_stopping(const struct sim_node *node)
+{
+    return node->stopping && sim_host_is_up(node->host) && sim_host_lives(node->host) == node->stopping_life;
+}
+
 /* Stops the host after its machine has reported that it is done. */
 static void stop_now(void *arg, struct sim_world *world)
 {
     struct sim_node *node = arg;
 
     (void)world;
-    if (node->stopping && sim_host_is_up(node->host) && sim_host_lives(node->host) == node->stopping_life)
+    if (is_stopping(node))
         sim_host_stop(node->host);
     node->stopping = false;
 }
@@ -635,14 +640,14 @@ static void start_again(void *arg, struct sim_world *world)
     sim_host_restart(node->host);
 }
 
-/* Another metadata server has taken over. The process makes a new machine, which follows that one. */
+/* Another metadata server has taken over. Unless it is stopping, the process makes a new machine, which follows. */
 static void follow_now(void *arg, struct sim_world *world)
 {
     struct sim_node *node = arg;
     const struct dfs_meta *machine = sim_host_machine(node->host);
 
     (void)world;
-    if (machine != NULL && dfs_meta_failure(machine, NULL) == DFS_SUPERSEDED)
+    if (machine != NULL && dfs_meta_failure(machine, NULL) == DFS_SUPERSEDED && !is_stopping(node))
         sim_host_renew(node->host);
 }
 

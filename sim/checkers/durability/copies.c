@@ -115,6 +115,8 @@ static void on_packed_change(void *arg, const struct dfs_block_id *block, enum s
 
     if (change == SIM_PACKED_GONE && was_rejected(look, block))
         return;
+    if (change == SIM_PACKED_UNSYNCED && sim_packed_was_damaged(look->event->disk, block))
+        return; /* a new replica is replacing the damaged one */
     if (change == SIM_PACKED_GONE)
         check_removal(look->run, look->event, *block);
     else if (change == SIM_PACKED_UNSYNCED)

@@ -367,7 +367,7 @@ static void a_schedule_keeps_the_option_private(void **state)
     const int fd = mkstemp(file);
 
     (void)state;
-    source.is_private = true;
+    source.variant.is_private = true;
     assert_true(fd >= 0 && sim_explore(&options, &result));
     assert_int_equal(result.verdict, SIM_STUCK);
     json_t *schedule = sim_schedule_make(&options, &result);
