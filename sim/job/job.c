@@ -118,8 +118,8 @@ static bool is_wanted(const struct sim_variant *variant, uint64_t seed)
     return has;
 }
 
-/* What one seed in a thousand has is missed once in 500 million searches. */
-#define DRAWS_MAX 20000
+/* The rarest incident is in one seed of 250, and is then missed once in 500 million searches. */
+#define DRAWS_MAX 5000
 
 static enum dfs_status swarm_read(const struct sim_variant *variant, uint64_t seed, struct sim_scenario *ret_scenario,
                                   struct dfs_conf_error *ret_error)

@@ -136,8 +136,12 @@ static void probe_files(struct sim_probes *self)
         const bool is_wanted = draw(self, self->files_count) < 2 || sim_loss_of(run, version, 0) != SIM_LOSS_NONE;
         const struct timing timing = {"the GET of an earlier file", now(self), SIM_NEEDS_READ, version->size_bytes, 0};
 
-        if (is_wanted && !sim_unless_healed(run, has_damage(run, version)))
-            (void)judge(self, timing, get(self->console, self->files[i]));
+        if (!is_wanted || sim_unless_healed(run, has_damage(run, version)))
+            continue;
+        const enum dfs_status status = get(self->console, self->files[i]);
+
+        if (sim_version_is_live(version)) /* a lifecycle rule may have removed it meanwhile */
+            (void)judge(self, timing, status);
     }
 }
 
