@@ -223,6 +223,10 @@ void meta_check_server(const struct meta_saying *saying, const struct meta_node 
         meta_say(saying, META_CHECK_SERVER_SILENT, node,
                  node->control.peer == NULL ? "the server's connection was lost"
                                             : "the server missed its last heartbeat");
+    /* Its heartbeats keep it from being evicted, and its peers do not probe it before it has joined. */
+    if (node->state == DFS_NODE_JOINING && node->member.fenced)
+        meta_say(saying, META_CHECK_SERVER_UNREACHABLE, node,
+                 "the server sends heartbeats, but cannot finish joining, because no reply reaches it");
     check_fitness(saying, node);
     check_disk(saying, node);
     meta_check_certificate(saying, node, "", node->control.certificate_s);
