@@ -37,7 +37,8 @@ static enum symptom symptom_of(const struct sim_fault *fault)
 {
     const bool is_orderly = fault->kind == SIM_FAULT_LEAVE || fault->kind == SIM_FAULT_HAND_OVER;
 
-    if (is_orderly || fault->kind == SIM_FAULT_START_ON || (fault->kind == SIM_FAULT_CRASH && fault->streams == 2))
+    if (is_orderly || fault->kind == SIM_FAULT_START_ON ||
+        (fault->kind == SIM_FAULT_CRASH && fault->streams == SIM_CRASH_RESET))
         return CLOSES;
     const bool is_cut_off = fault->kind == SIM_FAULT_PARTITION && !fault->one_way && !fault->firewall;
 

@@ -101,7 +101,8 @@ static void crash(struct sim_injection *injection, uint32_t number, struct sim_h
     sim_host_refs_expand(&fault->hosts, counts_of(injection), &set);
     const bool power = sim_host_set_count(&set) > 1;
     const enum sim_streams streams =
-        fault->streams == 1 || (fault->streams == 0 && power) ? SIM_STREAMS_SILENT : SIM_STREAMS_RESET;
+        fault->streams == SIM_CRASH_SILENT || (fault->streams == SIM_CRASH_DEFAULT && power) ? SIM_STREAMS_SILENT
+                                                                                             : SIM_STREAMS_RESET;
     /* the scenario's words lose, keep, torn, seeded and cached have the order of the enum */
     const enum sim_unsynced unsynced = (enum sim_unsynced)fault->unsynced;
     const bool forgets =

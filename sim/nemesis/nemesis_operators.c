@@ -190,7 +190,7 @@ static void start_on(struct sim_injection *injection, uint32_t number, struct si
     struct sim_nemesis *nemesis = nemesis_of(injection);
     const struct sim_fault *fault = injection->fault;
     const bool is_own = fault->disk == SIM_START_OWN || fault->disk == SIM_START_LATE;
-    const enum sim_streams streams = fault->streams == 1 ? SIM_STREAMS_SILENT : SIM_STREAMS_RESET;
+    const enum sim_streams streams = fault->streams == SIM_CRASH_SILENT ? SIM_STREAMS_SILENT : SIM_STREAMS_RESET;
     const struct sim_node *node = sim_host_user(host);
     struct sim_disk *disk =
         node->disk == NULL || sim_host_lives(host) == 0 ? NULL : disk_found(injection, node, number);

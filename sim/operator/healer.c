@@ -111,7 +111,7 @@ void sim_healer_free(struct sim_healer *healer)
 
 void sim_healer_heal(struct sim_healer *healer, struct sim_run *run)
 {
-    struct sim_fault restart = {.kind = SIM_FAULT_CRASH, .unsynced = SIM_UNSYNCED_CACHED, .streams = 2};
+    struct sim_fault restart = {.kind = SIM_FAULT_CRASH, .unsynced = SIM_UNSYNCED_CACHED, .streams = SIM_CRASH_RESET};
 
     sim_heal(run);
     for (uint32_t i = 0; i < sim_hosts_count(sim_scenario_hosts(run->scenario)); i++) {

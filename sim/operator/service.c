@@ -49,8 +49,8 @@ static const struct outage {
 } outages[] = {
     /* `reboots` uses only these. */
     {"was shut down", OF_ALL, WHOLE_HOST, {.kind = SIM_FAULT_LEAVE}},
-    {"crashed", OF_ALL, WHOLE_HOST, {.kind = SIM_FAULT_CRASH, .streams = 2}},
-    {"lost power", OF_ALL, WHOLE_HOST, {.kind = SIM_FAULT_CRASH, .streams = 1}},
+    {"crashed", OF_ALL, WHOLE_HOST, {.kind = SIM_FAULT_CRASH, .streams = SIM_CRASH_RESET}},
+    {"lost power", OF_ALL, WHOLE_HOST, {.kind = SIM_FAULT_CRASH, .streams = SIM_CRASH_SILENT}},
 #define REBOOTS 3
     {"hung", OF_ALL, WHOLE_HOST, {.kind = SIM_FAULT_PAUSE}},
     {"was cut off", OF_ALL, FROM_HOST, {.kind = SIM_FAULT_PARTITION}},

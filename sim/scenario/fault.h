@@ -254,6 +254,9 @@ struct sim_repeat {
 #define SIM_LABEL_WORDS "unset|coded|replicated|fast" /* in the order of enum dfs_label */
 const char *sim_label_name(int label);
 
+/* What the peers of a crashed host see. By default, that depends on the number of hosts. */
+enum sim_crash_streams { SIM_CRASH_DEFAULT, SIM_CRASH_SILENT, SIM_CRASH_RESET };
+
 struct sim_fault {
     enum sim_fault_kind kind;
     uint32_t line;  /* line of the file; 0: a program made it */
@@ -277,7 +280,7 @@ struct sim_fault {
     bool firewall;     /* PARTITION */
     int64_t mtu_bytes; /* PARTITION: it stops only larger frames; 0: all */
     int unsynced;      /* enum sim_unsynced */
-    int streams;       /* CRASH: 0 depends on the number of hosts, 1 silent, 2 reset */
+    int streams;       /* enum sim_crash_streams */
     uint32_t message;  /* DROP, DUPLICATE, DELAY, FORGE, REPLAY; 0: any (DROP, DUPLICATE, DELAY) */
     int64_t count;     /* 0: no limit */
     int64_t ppb;       /* probability; 0: every message, unless ppb_seen */

@@ -409,7 +409,7 @@ static void strike(struct sim_scope *scope, enum sim_fault_kind kind, const stru
     fault->kind = kind;
     fault->for_ns = kind == SIM_FAULT_PAUSE ? (int64_t)scope->options.pause_ns : 0;
     fault->unsynced = (int)move->unsynced;
-    fault->streams = 2; /* RESET: peers notice the crash */
+    fault->streams = SIM_CRASH_RESET; /* peers notice the crash */
     sim_host_refs_add_number(&fault->hosts, sim_scenario_hosts(scope->run->scenario), move->host);
     sim_nemesis_begin_fault(scope->run->nemesis, scope->fault, fault);
     dfs_free(fault);

@@ -523,7 +523,7 @@ static void restart_metadata(struct storm *storm)
     struct sim_fault *crash = sim_swarm_fault(storm->swarm, SIM_FAULT_CRASH, at_ns, MS(50));
 
     sim_host_refs_add(&crash->hosts, SIM_HOST_ALL_META, 0);
-    crash->streams = 2;
+    crash->streams = SIM_CRASH_RESET;
     if (!one_in(storm, 4))
         return;
     struct sim_fault *error = sim_swarm_fault(storm->swarm, SIM_FAULT_DISK_ERROR, at_ns, S(1));

@@ -151,7 +151,7 @@ static void draw_keys(struct storm *storm, struct sim_fault *fault)
 static void fill_crash(struct storm *storm, struct sim_host_ref host, struct sim_fault *fault)
 {
     fault->unsynced = (int)roll(storm, SIM_UNSYNCED_LOSE, SIM_UNSYNCED_CACHED);
-    fault->streams = (int)roll(storm, 1, 2);
+    fault->streams = (int)roll(storm, SIM_CRASH_SILENT, SIM_CRASH_RESET);
     if (host.kind == SIM_HOST_DATA && one_in(storm, 3))
         sim_storm_machine(storm, host.index, &fault->hosts);
     if (one_in(storm, 4))
@@ -301,7 +301,7 @@ void sim_storm_outage(struct storm *storm)
     const int64_t at_ns = MS(roll(storm, 1500, 4000));
 
     sim_swarm_fault_of(storm->swarm, SIM_FAULT_CRASH, at_ns, MS(roll(storm, 5000, 14000)), host)->streams =
-        one_in(storm, 3);
+        one_in(storm, 3) ? SIM_CRASH_SILENT : SIM_CRASH_DEFAULT;
 }
 
 /* Destructive faults ----------------------------------------------------------------------------------------------- */

@@ -729,9 +729,12 @@ struct sim_difference sim_digests_difference(const struct sim_digests *a, const 
     size_t record = sizeof records / sizeof *records - 1;
     size_t at = 0;
 
-    while (at < SIM_DIGEST_FIELDS &&
-           (a->sums[at] == b->sums[at] || (likeness == SIM_SAME_BATCH && (a->is_momentary[at] || b->is_momentary[at]))))
-        at++;
+    for (; at < SIM_DIGEST_FIELDS; at++) {
+        const bool may_differ = likeness == SIM_SAME_BATCH && (a->is_momentary[at] || b->is_momentary[at]);
+
+        if (a->sums[at] != b->sums[at] && !may_differ)
+            break;
+    }
     if (at == SIM_DIGEST_FIELDS)
         return (struct sim_difference){0};
     while (records[record].first > at)
