@@ -83,8 +83,10 @@ void sim_service_answered(struct sim_service *service, const struct sim_operatio
                           dfs_time_ns now)
 {
     const bool is_late = operation->answered_at - operation->asked_at > within;
-    const enum sim_outcome outcome = sim_operation_outcome(operation);
+    enum sim_outcome outcome = sim_operation_outcome(operation);
 
+    if (outcome == SIM_OUTCOME_REFUSED && is_late) /* a correct error is due in time too */
+        outcome = SIM_OUTCOME_SUCCESS;
     service->running--;
     service->refused += outcome == SIM_OUTCOME_REFUSED;
     if (outcome == SIM_OUTCOME_SUCCESS || outcome == SIM_OUTCOME_FAILURE)

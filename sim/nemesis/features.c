@@ -20,6 +20,7 @@ struct meeting {
     bool is_streamed;
     bool ended_before_shards;
     bool hits_server;
+    bool is_followed; /* an S3 request to one of its hosts has begun or ended since */
     dfs_time_ns at;
     struct sim_host_set hosts;  /* that it has hit */
     struct sim_classes classes; /* `coded`: only those that it concerns */
@@ -420,6 +421,20 @@ static void on_block_read(struct sim_run *run, void *state, const struct sim_see
         block != NULL && sim_shards_on(run, block, NULL) > 0 && !is_quiet_between_faults(run);
 }
 
+static void note_followed(struct sim_run *run, const struct sim_operation *operation)
+{
+    const uint32_t host = sim_host_index(run->cluster->clients[operation->client].host);
+
+    for (size_t i = 0; i < run->scenario->faults_count && sim_operation_is_s3(operation->kind); i++)
+        run->features->meetings[i].is_followed |= sim_host_set_has(&run->features->meetings[i].hosts, host);
+}
+
+static void on_answered(struct sim_run *run, void *, const struct sim_operation *operation,
+                        const struct dfs_client_result *)
+{
+    note_followed(run, operation);
+}
+
 static void on_asked(struct sim_run *run, void *state, const struct sim_operation *operation)
 {
     struct sim_features *features = state;
@@ -429,6 +444,7 @@ static void on_asked(struct sim_run *run, void *state, const struct sim_operatio
     sim_host_set_add(&features->asking, sim_host_index(run->cluster->clients[operation->client].host));
     if (sim_operation_is_s3(operation->kind))
         features->s3_asked_at = sim_run_time(run);
+    note_followed(run, operation);
 }
 
 /* Mounts, trees and mirrors also work without operations. */
@@ -442,6 +458,15 @@ static bool hits_only_idle_clients(const struct sim_run *run, const struct meeti
         const bool is_used = sim_host_set_has(&run->features->asking, host) || (i < options->clients && has_programs);
 
         if (is_used && sim_host_set_has(&meeting->hosts, host))
+            return false;
+    }
+    return meeting->has_begun && !meeting->hits_server;
+}
+
+static bool hits_only_gateways(const struct sim_run *run, const struct meeting *meeting)
+{
+    for (uint32_t i = 0; i < run->cluster->options.clients; i++) {
+        if (sim_host_set_has(&meeting->hosts, sim_host_index(run->cluster->clients[i].host)))
             return false;
     }
     return meeting->has_begun && !meeting->hits_server;
@@ -462,6 +487,10 @@ static void end_clients(struct sim_run *run, bool judges)
                         "fault %zu (line %u, %s) hit only clients or gateways that no step or request uses",
                         sim_fault_number(scenario, i), scenario->faults[i].line,
                         sim_fault_name(scenario->faults[i].kind));
+        else if (scenario->s3.steps_count > 0 && hits_only_gateways(run, meeting) && !meeting->is_followed)
+            SIM_UNCHECKED(run, "s3", "no S3 step used the gateway of fault %zu (line %u, %s) during or after it",
+                          sim_fault_number(scenario, i), scenario->faults[i].line,
+                          sim_fault_name(scenario->faults[i].kind));
     }
     if (scenario->s3.steps_count > 0 && first_at != DFS_NEVER && run->features->s3_asked_at < first_at)
         SIM_UNCHECKED(run, "s3", "all S3 steps were sent before the first fault; add one after it");
@@ -551,6 +580,7 @@ void sim_features_listen(struct sim_run *run)
                                            .log_happened = on_log,
                                            .fault = on_fault,
                                            .asked = on_asked,
+                                           .answered = on_answered,
                                            .hears_s3 = true,
                                            .end = on_end};
 

@@ -4,6 +4,7 @@
 #include "sim/nemesis/serving.h"
 #include "sim/replicas/copies.h"
 #include "sim/replicas/shards.h"
+#include "sim/world/evidence.h"
 
 static bool is_ordered(const struct sim_run *run, uint32_t data)
 {
@@ -56,4 +57,16 @@ struct sim_drain sim_drain_measure(struct sim_run *run, uint32_t data, bool coun
         }
     }
     return drain;
+}
+
+void sim_drain_evidence(struct sim_run *run)
+{
+    for (uint32_t data = 0; data < run->cluster->options.data && !sim_scenario_is_generated(run->scenario); data++) {
+        const struct sim_drain drain = sim_drain_measure(run, data, true);
+
+        if (drain.pending > 0)
+            SIM_UNCHECKED(run, "drain",
+                          "the drain of d%u has not ended: %llu of its %llu blocks have no other place yet", data + 1,
+                          (unsigned long long)drain.pending, (unsigned long long)drain.blocks);
+    }
 }

@@ -13,4 +13,7 @@ struct sim_drain {
 /* `data` 0 is d1. Unless `counts_all`, it stops at the first pending block. */
 struct sim_drain sim_drain_measure(struct sim_run *run, uint32_t data, bool counts_all);
 
+/* Lists a drain that a scenario file has ordered as unchecked, if it has not ended. */
+void sim_drain_evidence(struct sim_run *run);
+
 #endif

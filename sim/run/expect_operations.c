@@ -85,8 +85,12 @@ static bool judge(const struct sim_expect *expect, const struct sim_service *ser
     if (expect->in_time)
         (void)snprintf(within + strlen(within), sizeof within - strlen(within), " in time");
     if ((sim_u128)service->succeeded * DFS_SHARE_ONE >= wanted) {
-        (void)snprintf(text, room, "%llu of %llu %s succeeded%s", (unsigned long long)service->succeeded,
-                       (unsigned long long)service->judged, kinds, within);
+        char gap[64] = "";
+
+        if (expect->longest_gap_seen)
+            (void)snprintf(gap, sizeof gap, "; at most %.3f s without a success", (double)service->gap / 1e9);
+        (void)snprintf(text, room, "%llu of %llu %s succeeded%s%s", (unsigned long long)service->succeeded,
+                       (unsigned long long)service->judged, kinds, within, gap);
         return true;
     }
     name_causes(service, causes, sizeof causes);

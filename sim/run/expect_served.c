@@ -144,11 +144,12 @@ static void note_untried(void *arg, const struct sim_begun_fault *begun)
     state->expects->has_tried_fault |= is_tried && is_trouble && to >= from;
     if (is_tried || to <= from + (dfs_duration_ns)expect->longest_gap_ns)
         return;
-    sim_expect_note_gap(state, "availability",
-                        "no %s was attempted during fault %zu (%s) from %.3f s to %.3f s; extend the workload, or "
-                        "narrow the expectation on line %u with \"from\" and \"to\"",
-                        sim_operation_noun((unsigned)expect->operations), sim_fault_number(run->scenario, begun->index),
-                        sim_fault_name(begun->fault->kind), (double)from / 1e9, (double)to / 1e9, expect->line);
+    sim_expect_note_gap(
+        state, "availability",
+        "no %s that could succeed was attempted during fault %zu (%s) from %.3f s to %.3f s; extend the workload, or "
+        "narrow the expectation on line %u with \"from\" and \"to\"",
+        sim_operation_noun((unsigned)expect->operations), sim_fault_number(run->scenario, begun->index),
+        sim_fault_name(begun->fault->kind), (double)from / 1e9, (double)to / 1e9, expect->line);
     if (is_trouble && expect->line > 0 && state->expects->untried == NULL)
         state->expects->untried = state;
 }

@@ -28,6 +28,7 @@
 #include "sim/replicas/packed.h"
 #include "sim/nemesis/etcd.h"
 #include "sim/nemesis/features.h"
+#include "sim/run/drain.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -671,6 +672,7 @@ static void conclude(struct sim_run *run, bool is_stuck, const struct sim_driver
         SIM_UNCHECKED(run, "files", "no file was read back, because the run ended before its audit");
     sim_expects_decide(run->expects);
     sim_nemesis_evidence(run->nemesis);
+    sim_drain_evidence(run);
     sim_workload_evidence(run->workload);
     if (audits)
         sim_audit(run, SIM_AUDIT_TRASH);

@@ -167,7 +167,8 @@ static const struct dfs_conf_key rows[] = {
          .help = "Expects that this data server is never declared failed (evicted)."),
     KIND(REPLICATED, "replicated", DFS_KEY_CUSTOM, WHAT,
          .help = "Expects all blocks of this path, or of all files (\"all\"), to be fully replicated at the time `by`. "
-                 "Only replicas on servers that can serve reads count, even before a failure has been detected."),
+                 "Only replicas on servers that can serve reads count, even before a failure has been detected. "
+                 "A coded block counts if it has all its shards."),
     KIND(READABLE, "readable", DFS_KEY_CUSTOM, WHAT,
          .help = "Expects that a client that starts reading at the time `at` receives the stored data. "
                  "It may wait for as long as `within` allows."),

@@ -62,7 +62,7 @@ static void a_fault_without_attempts_is_unchecked(void **state)
 #define GAP "'expect':[{'operations':'put','longest_gap':'5s'}]"
     (void)state;
     REPORTS(AROUND "'faults':[{'at':'6s','crash':'meta','for':'20s'}]," GAP, "seed 1: vacuous",
-            "unchecked    no put was attempted during fault 1 (crash) from 6.000 s to 26.000 s");
+            "unchecked    no put that could succeed was attempted during fault 1 (crash) from 6.000 s to 26.000 s");
     REPORTS(AROUND "'faults':[{'at':'6s','crash':'meta'},{'at':'26s','restart':'meta'}]," GAP, "6.000 s to 26.000 s");
     REPORTS(AROUND "'faults':[{'at':'6s','crash':'meta','for':'2s'}]," GAP, PASS, "!unchecked");
     REPORTS(AROUND "'faults':[{'at':'6s','crash':'auth','for':'30s'}]," GAP, PASS, "!unchecked");

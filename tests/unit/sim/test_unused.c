@@ -251,12 +251,20 @@ static void faults_must_meet_the_workload(void **state)
     "'faults':[{'at':'5s'," fault "}],'expect':[{'operations':'put','within':'1s'}]"
 #define STEPS(fault) "'s3':{'steps':[{'at':'2s','put':'k'}]},'faults':[{'at':'5s','for':'1s','crash':'" fault "'}]"
     (void)state;
-    REPORTS(PAUSED("'crash':'leader'"), VACUOUS, "no put was attempted during fault 1");
+    REPORTS(PAUSED("'crash':'leader'"), VACUOUS, "no put that could succeed was attempted during fault 1");
     REPORTS(CLUSTER("'metadata':3") WRITES "'faults':[{'at':'5s','hand_over':'meta'}]", VACUOUS, "already the leader");
     REPORTS(CLUSTER("'metadata':3") WRITES "'faults':[{'at':'5s','hand_over':'meta2'}]", PASS);
     REPORTS(WRITES "'faults':[{'at':'5s','crash':'c2','for':'1s'}]", VACUOUS, "that no step or request uses");
     REPORTS(STEPS("g2"), VACUOUS, "that no step or request uses");
     REPORTS(STEPS("d1"), "unchecked    all S3 steps were sent before the first fault");
+#define AFTER(gateway) \
+    "'s3':{'steps':[{'at':'2s','put':'k','gateway':'g2'},{'at':'8s','get':'k','gateway':'" gateway "'}]}," \
+    "'faults':[{'at':'5s','for':'1s','crash':'g2'}],'expect':[{'verified':'all'}]"
+    REPORTS(AFTER("g1"), FAIL, "no S3 step used the gateway of fault 1");
+    REPORTS(AFTER("g2"), PASS);
+    REPORTS("'cluster':{'data':3},'workload':[" PUT
+            "],'faults':[{'at':'5s','drain':'d1'}],'expect':[{'verified':'all'}]",
+            FAIL, "the drain of d1 has not ended");
 }
 
 static void operations_end_in_time(void **state)
@@ -269,6 +277,9 @@ static void operations_end_in_time(void **state)
     REPORTS(IN_TIME("'crash':'leader'"), PASS, "put succeeded in time");
     REPORTS(IN_TIME("'pause':'d1'"), PASS);
     REPORTS(IN_TIME("'pause':['meta','meta2']"), FAIL);
+    REPORTS("'workload':[" PUT ",{'at':'3s','get':'a'},{'at':'5s','get':'missing'}],"
+            "'faults':[{'at':'4s','pause':'meta','for':'3s'}],'expect':[{'operations':'get','within':'1s'}]",
+            FAIL, "1 late");
 }
 
 static void the_operator_heals_and_then_fails_hosts(void **state)
