@@ -39,7 +39,7 @@ struct sim_features {
     dfs_time_ns streamed_at; /* DFS_NEVER: not yet */
     bool has_label;
     uint64_t auth2_requests;
-    uint64_t coded_reads;       /* by clients, during a fault */
+    uint64_t coded_reads;       /* by clients, during a fault and an expectation on reads */
     dfs_time_ns s3_asked_at;    /* the last request */
     struct sim_host_set asking; /* clients and gateways */
     struct meeting meetings[];  /* by fault */
@@ -217,19 +217,22 @@ static bool expects_coding_after(const struct sim_scenario *scenario, dfs_time_n
 
 static bool is_read(unsigned kind)
 {
-    return kind == SIM_OP_GET || kind == SIM_OP_RANGE_GET || kind == SIM_OP_S3_GET;
+    return kind == SIM_OP_GET || kind == SIM_OP_RANGE_GET || kind == SIM_OP_S3_GET || kind == SIM_OP_READ;
 }
 
-static bool expects_reads(const struct sim_scenario *scenario)
+/* The first expectation on reads that covers this time; DFS_NEVER stands for any. NULL: there is none. */
+static const struct sim_expect *expected_reads(const struct sim_scenario *scenario, dfs_time_ns time)
 {
     for (const struct sim_expect *at = scenario->expects; at < scenario->expects + scenario->expects_count; at++) {
         const unsigned kinds = (unsigned)at->operations;
         const bool has_reads = kinds == SIM_OP_ALL || kinds == SIM_OP_S3 || is_read(kinds);
+        const bool is_covered =
+            time == DFS_NEVER || (time >= (dfs_time_ns)at->from_ns && time <= (dfs_time_ns)at->to_ns);
 
-        if (at->kind == SIM_EXPECT_OPERATIONS && has_reads)
-            return true;
+        if (at->kind == SIM_EXPECT_OPERATIONS && has_reads && is_covered)
+            return at;
     }
-    return false;
+    return NULL;
 }
 
 /* A fault may be aimed at the conversion itself, by a trigger inside the code or by a deadline for the conversion. */
@@ -349,9 +352,13 @@ static void end_classes(struct sim_run *run, bool judges)
         judge_meetings(run, "coding", meets_coding,
                        "met no coded block; start it later, aim it at a server with shards or lower erasure_after, "
                        "or expect \"coded\" by a later time if the conversion is to run during it");
-    if (judges && classes.coded > 0 && run->features->coded_reads == 0 && expects_reads(run->scenario))
+    const struct sim_expect *reads = expected_reads(run->scenario, DFS_NEVER);
+
+    if (judges && classes.coded > 0 && run->features->coded_reads == 0 && reads != NULL)
         SIM_UNCHECKED(run, "coding",
-                      "no client read a coded block during a fault, so the expectation on reads met none");
+                      "the expectation on line %u covers no read of a coded block during a fault; read a coded file "
+                      "while the fault lasts, between \"from\" and \"to\"",
+                      reads->line);
     if (judges && is_fast)
         judge_meetings(run, "fast", meets_fast, "met no block with the label fast; start it later");
 }
@@ -413,6 +420,8 @@ static void on_block_read(struct sim_run *run, void *state, const struct sim_see
 
     (void)when;
     if (read == NULL || run->over || reader == NULL || reader->role != DFS_ROLE_CLIENT)
+        return;
+    if (run->zero == DFS_NEVER || expected_reads(run->scenario, sim_run_time(run)) == NULL)
         return;
     const struct dfs_block_id id = {read->grant.block.file, read->grant.block.index, read->grant.block.generation};
     const struct sim_block *block = sim_copies_block(run->copies, &id);
@@ -483,17 +492,17 @@ static void end_clients(struct sim_run *run, bool judges)
         if (meeting->has_begun)
             first_at = dfs_time_min(first_at, meeting->at);
         if (scenario->faults[i].kind != SIM_FAULT_RANDOM && hits_only_idle_clients(run, meeting))
-            SIM_NOTHING(run, SIM_OF_FEATURE, "clients",
-                        "fault %zu (line %u, %s) hit only clients or gateways that no step or request uses",
-                        sim_fault_number(scenario, i), scenario->faults[i].line,
-                        sim_fault_name(scenario->faults[i].kind));
+            SIM_NOTHING(
+                run, SIM_OF_FEATURE, "clients",
+                "fault %zu (line %u, %s) hit only clients or gateways that no step or request uses; name one in a step's \"client\" or \"gateway\"",
+                sim_fault_number(scenario, i), scenario->faults[i].line, sim_fault_name(scenario->faults[i].kind));
         else if (scenario->s3.steps_count > 0 && hits_only_gateways(run, meeting) && !meeting->is_followed)
             SIM_UNCHECKED(run, "s3", "no S3 step used the gateway of fault %zu (line %u, %s) during or after it",
                           sim_fault_number(scenario, i), scenario->faults[i].line,
                           sim_fault_name(scenario->faults[i].kind));
     }
     if (scenario->s3.steps_count > 0 && first_at != DFS_NEVER && run->features->s3_asked_at < first_at)
-        SIM_UNCHECKED(run, "s3", "all S3 steps were sent before the first fault; add one after it");
+        SIM_UNCHECKED(run, "s3", "no S3 step was sent after the first fault began; add one");
 }
 
 static void end_upgrade(struct sim_run *run, bool judges)

@@ -9,7 +9,9 @@
 
 #include "sim/replicas/copies.h"
 
-#define SIM_CODING_NEEDS "coding needs six data servers, and blocks of 400 KB older than erasure_after"
+#define SIM_CODING_NEEDS \
+    "coding needs six data servers, at most two shards in a host or in one of several zones, and blocks of 400 KB " \
+    "older than erasure_after"
 
 void sim_features_listen(struct sim_run *run);
 

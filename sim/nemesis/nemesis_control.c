@@ -279,7 +279,9 @@ static void on_answer(void *arg, uint64_t code, const void *answer)
         (order->injection->fault->kind != SIM_FAULT_CONTROL_HOSTS || code == DFS_CLIENT_SET_HOSTS)) {
         const bool is_idle = order->injection->fault->kind == SIM_FAULT_HAND_OVER && !order->may_move;
 
-        if (!is_quota_step(order, QUOTA_UNSET) && !is_idle)
+        if (is_idle)
+            dfs_why_set(&order->injection->plan->error, "that server was already the leader");
+        else if (!is_quota_step(order, QUOTA_UNSET))
             sim_injection_effect(order->injection, sim_cluster_meta_host(run->cluster));
         control->done++;
     } else if (is_refusal(result->status)) {

@@ -20,6 +20,8 @@ struct task {
     uint64_t due; /* the times that have come */
     uint64_t pending;
     bool has_succeeded;
+    uint64_t until_s;               /* of the last retention that it has requested */
+    bool has_bypassed;              /* it was sent while its key may have had a retention */
     const char *obstacle;           /* why it was first not sent; NULL: it always was */
     struct vault_version *creation; /* its last; NULL: none */
 };
@@ -236,10 +238,20 @@ static const char *obstacle_of(const struct task *task, const struct sim_node *g
     if (!steps->has_bucket)
         return "the bucket had not been created yet; send it later, or begin the faults later";
     if (creator != NULL && creator->creation == NULL)
-        return TEXT("the step on line %u had not returned a version; send it later", creator->step->line);
+        return TEXT("the step on line %u had not returned a version; send it later, unless that step failed",
+                    creator->step->line);
     if (!sim_host_is_up(gateway->host) && !task->step->statuses.allows_any)
         return TEXT("g%d was down; choose another \"gateway\" or time", task->step->gateway + 1);
     return NULL;
+}
+
+static bool may_be_retained(const struct sim_s3_steps *steps, const char *key, dfs_wall_ns now)
+{
+    for (const struct task *task = steps->tasks; task < steps->tasks + steps->s3->words->steps_count; task++) {
+        if (strcmp(task->step->key, key) == 0 && task->until_s * DFS_SECONDS > now)
+            return true;
+    }
+    return false;
 }
 
 static void send(struct task *task, struct sim_node *gateway)
@@ -260,6 +272,9 @@ static void send(struct task *task, struct sim_node *gateway)
                                   .ended = on_response};
     if (step->verb == SIM_S3_STEP_PUT)
         visit->content = draw_content(steps, step);
+    task->has_bypassed |= may_be_retained(steps, step->key, sim_host_wall(gateway->host));
+    if (visit->locks.mode != NULL)
+        task->until_s = visit->locks.until_s;
     task->pending++;
     struct sim_s3_draft draft = sim_vault_draft(visit);
 
@@ -388,6 +403,8 @@ static void finish(const struct task *task)
         report_vacuous(task, "was not sent", "the run ended before its time");
     else if (allows_any && !task->has_succeeded)
         report_vacuous(task, "never succeeded", "if that is expected, name its \"status\"");
+    else if (task->step->bypass && !task->has_bypassed)
+        report_vacuous(task, "bypassed nothing", "no retention was in force; send it earlier, or use a longer \"for\"");
 }
 
 void sim_s3_steps_finish(struct sim_s3_steps *steps)

@@ -206,7 +206,8 @@ static const struct dfs_conf_key rows[] = {
      .max = INT64_C(1) << 50, /* a petabyte, so that sums of some thousand stay exact */
      .default_text = SIZE_DEFAULT,
      SIM_DRAWN(100, 0, 60000),
-     .help = "Size of the file to store. If this is a range, each operation picks a random size from the range."},
+     .help = "Size of the file to store. If this is a range, each operation picks a random size from the range. "
+             "`edit` and `log` write up to this much."},
     {.name = "token",
      .type = DFS_KEY_CHOICE,
      .offset = AT(token),

@@ -119,7 +119,7 @@ static void the_standby_is_in_sync(void **state)
     "'faults':[{'at':'3s','crash':'meta2','for':'2s'},{'at':'15s','pause':'" role "','for':'2s'}]," \
     "'expect':[{'operations':'put','within':'100ms','from':'14s'}]"
     (void)state;
-    REPORTS(HANGS("standby"), FAIL, "pause (line 1): meta3", "in sync: meta2 from 1.", ", meta3 from 3.");
+    REPORTS(HANGS("standby"), FAIL, "pause (line 1): meta3", "in sync: meta2 from 1.", ", then meta3 from 3.");
     REPORTS(HANGS("spare"), PASS, "pause (line 1): meta2", "stream       from 1.");
     REPORTS(CLUSTER("'metadata':3") WRITES "'faults':[{'at':'5s','crash':['d1','spare','spare'],'for':'1s'}]", VACUOUS,
             "fault 1 (line 1, crash) names the role \"spare\", which no server had");
@@ -256,7 +256,7 @@ static void faults_must_meet_the_workload(void **state)
     REPORTS(CLUSTER("'metadata':3") WRITES "'faults':[{'at':'5s','hand_over':'meta2'}]", PASS);
     REPORTS(WRITES "'faults':[{'at':'5s','crash':'c2','for':'1s'}]", VACUOUS, "that no step or request uses");
     REPORTS(STEPS("g2"), VACUOUS, "that no step or request uses");
-    REPORTS(STEPS("d1"), "unchecked    all S3 steps were sent before the first fault");
+    REPORTS(STEPS("d1"), "unchecked    no S3 step was sent after the first fault");
 #define AFTER(gateway) \
     "'s3':{'steps':[{'at':'2s','put':'k','gateway':'g2'},{'at':'8s','get':'k','gateway':'" gateway "'}]}," \
     "'faults':[{'at':'5s','for':'1s','crash':'g2'}],'expect':[{'verified':'all'}]"
@@ -265,6 +265,29 @@ static void faults_must_meet_the_workload(void **state)
     REPORTS("'cluster':{'data':3},'workload':[" PUT
             "],'faults':[{'at':'5s','drain':'d1'}],'expect':[{'verified':'all'}]",
             FAIL, "the drain of d1 has not ended");
+}
+
+static void a_bypass_must_meet_a_retention(void **state)
+{
+#define BYPASS(length) \
+    "'cluster':{'config':{'retention_max':'1h'}},'s3':{'steps':[" \
+    "{'at':'2s','put':'k','id':'v','retention':'governance','for':'" length "'}," \
+    "{'at':'15s','delete':'k','version':'v','bypass':true}]}"
+    (void)state;
+    REPORTS(BYPASS("5s"), VACUOUS, "bypassed nothing");
+    REPORTS(BYPASS("5m"), PASS);
+}
+
+static void expected_reads_must_meet_coded_blocks(void **state)
+{
+#define READS_FROM(time) \
+    "'cluster':{'data':6,'config':{'erasure_after':'1s'}}," \
+    "'workload':[{'at':'1s','put':'a','size':'500KB'},{'at':'13s','get':'a'},{'at':'19s','get':'a'}]," \
+    "'faults':[{'at':'2s','storage':'coded'},{'at':'12s','crash':'d1','for':'2s'}]," \
+    "'expect':[{'operations':'get','from':'" time "'},{'verified':'all'}]"
+    (void)state;
+    REPORTS(READS_FROM("12s"), PASS);
+    REPORTS(READS_FROM("16s"), FAIL, "covers no read of a coded block");
 }
 
 static void operations_end_in_time(void **state)
@@ -320,6 +343,8 @@ int main(void)
         cmocka_unit_test(keys_without_effect_are_refused),
         cmocka_unit_test(features_that_no_fault_meets_are_vacuous),
         cmocka_unit_test(faults_must_meet_the_workload),
+        cmocka_unit_test(a_bypass_must_meet_a_retention),
+        cmocka_unit_test(expected_reads_must_meet_coded_blocks),
         cmocka_unit_test(operations_end_in_time),
         cmocka_unit_test(the_operator_heals_and_then_fails_hosts),
         cmocka_unit_test(machines_may_name_shared_hosts),
