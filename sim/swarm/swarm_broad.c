@@ -200,9 +200,22 @@ static void lose_too_many(struct storm *storm)
     sim_swarm_allow_losses(storm->swarm);
 }
 
+/* The exact models of the status and of placement must also meet clusters that have lost a server. */
+static void leave_dead(struct storm *storm)
+{
+    struct sim_scenario *scenario = scenario_of(storm);
+
+    (void)sim_swarm_fault_of(storm->swarm, SIM_FAULT_CRASH, moment(storm), 0, HOST(DATA, 0));
+    sim_swarm_describe(storm->swarm, "It leaves a server", "unreplaced");
+    scenario->admin.heal = false;
+    scenario->admin.outages = 0;
+    raise_to(&scenario->admin.status_ns, S(1));
+}
+
 static void add_faults(struct storm *storm)
 {
     struct sim_scenario *scenario = scenario_of(storm);
+    const bool has_spare = scenario->cluster.data > scenario->cluster.replication + 1;
 
     for (int64_t left = roll(storm, 0, 5); left > 0; left--) {
         (void)sim_storm_strike(storm,
@@ -213,12 +226,14 @@ static void add_faults(struct storm *storm)
         sim_storm_aim(storm, sim_storm_any_host(storm));
     if (scenario->cluster.mounts > 0 && one_in(storm, 2))
         sim_storm_machines(storm, SWARM_MOUNT_MACHINES);
-    if (one_in(storm, 4) && scenario->cluster.data > scenario->cluster.replication + 1)
+    if (one_in(storm, 4) && has_spare)
         sim_storm_background(storm);
     if (!one_in(storm, 3))
         sim_storm_outage(storm);
     if (one_in(storm, 14))
         lose_too_many(storm);
+    else if (storm->swarm->has_victim && has_spare && one_in(storm, 4))
+        leave_dead(storm);
     else if (storm->swarm->has_victim)
         sim_storm_destroy(storm);
 }

@@ -182,12 +182,13 @@ static void drained_and_off(struct storm *storm)
     struct sim_cluster_words *cluster = &scenario_of(storm)->cluster;
     const int64_t at_ns = MS(roll(storm, 2500, 7000));
 
-    raise_to(&cluster->data, cluster->replication + 1);
+    cluster->data = cluster->replication + 1; /* most blocks then have a replica on the drained server */
+    cluster->servers_per_host = cluster->zones = 1;
     cluster->settings.maintenance_ns = S(roll(storm, 20, 60));
     cluster->settings.ack = DFS_SETTING_ACK_ALL;
     cluster->mount.hard = false;
     (void)add(storm, SIM_FAULT_DRAIN, at_ns + MS(roll(storm, 0, 500)), 0, HOST(DATA, 0));
-    (void)add(storm, SIM_FAULT_CRASH, S(19), 0, HOST(DATA, 0));
+    add(storm, SIM_FAULT_START_ON, S(19), 0, HOST(DATA, 0))->disk = SIM_START_NEW; /* or healing would bring it back */
     (void)add(storm, SIM_FAULT_LEAVE, at_ns + MS(roll(storm, 0, 700)), 0, HOST(DATA, 0));
     for (int64_t i = 1; i < cluster->replication; i++)
         (void)add(storm, SIM_FAULT_CRASH, S(19), 0, HOST(DATA, i));

@@ -26,7 +26,7 @@ static enum dfs_status read_with(const char *keys, const char *rest, bool has_op
     const int count = snprintf(text, sizeof text, "{\"dfs_scenario\": 1, \"cluster\": {\"mounts\": 2%s%s}%s}",
                                keys[0] != '\0' ? ", " : "", keys, rest);
     const struct sim_source source = {
-        .file = "x.json", .bytes = text, .count = (size_t)count, .recommended = has_option};
+        .file = "x.json", .bytes = text, .count = (size_t)count, .variant.recommended = has_option};
 
     return sim_source_read(&source, 1, scenario, error);
 }

@@ -291,8 +291,10 @@ static void a_failure_that_needs_a_mode_shrinks_as_the_sweep_advises(void **stat
 
 static bool is_new(const char *text, uint64_t seed)
 {
-    const struct sim_source source = {
-        .file = "story", .bytes = (char *)(uintptr_t)text, .count = text != NULL ? strlen(text) : 0, .features = true};
+    const struct sim_source source = {.file = "story",
+                                      .bytes = (char *)(uintptr_t)text,
+                                      .count = text != NULL ? strlen(text) : 0,
+                                      .variant.features = true};
     struct sim_scenario scenario;
     struct dfs_conf_error error;
 

@@ -157,8 +157,8 @@ static void reads_must_meet_coded_blocks(void **state)
     "'expect':[{'operations':'" kind "'},{'verified':'all'}]"
     (void)state;
     REPORTS(READS("cold", "get"), PASS);
-    REPORTS(READS("a", "get"), FAIL, "no client read a coded block");
-    REPORTS(READS("a", "all"), FAIL, "no client read a coded block");
+    REPORTS(READS("a", "get"), FAIL, "covers no read of a coded block");
+    REPORTS(READS("a", "all"), FAIL, "covers no read of a coded block");
 }
 
 /* Compares the figures of the last sample after its time and its servers: lost, under, over, whole coded, coded. */
@@ -257,11 +257,11 @@ static void faults_must_meet_the_workload(void **state)
     REPORTS(WRITES "'faults':[{'at':'5s','crash':'c2','for':'1s'}]", VACUOUS, "that no step or request uses");
     REPORTS(STEPS("g2"), VACUOUS, "that no step or request uses");
     REPORTS(STEPS("d1"), "unchecked    no S3 step was sent after the first fault");
-#define AFTER(gateway) \
+#define USING(gateway) \
     "'s3':{'steps':[{'at':'2s','put':'k','gateway':'g2'},{'at':'8s','get':'k','gateway':'" gateway "'}]}," \
     "'faults':[{'at':'5s','for':'1s','crash':'g2'}],'expect':[{'verified':'all'}]"
-    REPORTS(AFTER("g1"), FAIL, "no S3 step used the gateway of fault 1");
-    REPORTS(AFTER("g2"), PASS);
+    REPORTS(USING("g1"), FAIL, "no S3 step used the gateway of fault 1");
+    REPORTS(USING("g2"), PASS);
     REPORTS("'cluster':{'data':3},'workload':[" PUT
             "],'faults':[{'at':'5s','drain':'d1'}],'expect':[{'verified':'all'}]",
             FAIL, "the drain of d1 has not ended");
