@@ -26,6 +26,7 @@ void sim_storm_power_cuts(struct storm *storm)
 
     scenario->cluster.block_files = false;
     scenario->cluster.settings.trash_keep_ns = S(roll(storm, 1, 4));
+    mix->size.high = roll(storm, 4000, 20000); /* or tiny logs would make thousands of packs */
     raise_to(&mix->weights[SIM_OP_PUT], 10);
     raise_to(&mix->weights[SIM_OP_REMOVE], 3);
     raise_to(&mix->rate_millionths, 1000000 * roll(storm, 100, 300) / (scenario->duration_ns / S(1)));
