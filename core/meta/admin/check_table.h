@@ -77,7 +77,7 @@
       "A data server has missed one heartbeat, or its connection is broken.", \
       "if the data server does not recover, check its host and its log") \
     X(SERVER_UNREACHABLE, \
-      "A data server's heartbeats arrive, but its links to other data servers fail.", \
+      "A data server's heartbeats arrive, but its links to other servers fail.", \
       "allow connections between all data servers, correct \"advertise\" in the configuration, or fix the " \
       "network's MTU; meanwhile replicas may be unreadable") \
     X(SERVER_READ_ERRORS, \

@@ -316,6 +316,26 @@ static void the_option_features_spares_scenarios_of_older_clusters(void **state)
         assert_true(is_new(NULL, seed));
 }
 
+static void the_option_with_selects_seeds_by_their_text(void **state)
+{
+    const struct sim_source source = {.file = "swarm", .variant.with = "late_commit"};
+    char words[SIM_SOURCE_WORDS_BYTES];
+    struct dfs_conf_error error;
+
+    (void)state;
+    for (uint64_t seed = 1; seed <= 3; seed++) {
+        struct sim_scenario scenario;
+
+        assert_int_equal(sim_source_read(&source, seed, &scenario, &error), DFS_OK);
+        assert_non_null(strstr(scenario.description, "It has the incident late_commit."));
+        sim_scenario_close(&scenario);
+    }
+    sim_source_words(&source, words);
+    assert_string_equal(words, " --with late_commit");
+    assert_int_equal(command("run swarm --seed 1 --with a/b"), 2);
+    assert_int_equal(command("run swarm --seed 1 --with no_such_word"), 2);
+}
+
 static void a_failure_that_needs_an_option_is_repeated(void **state)
 {
     char text[8192];
@@ -433,6 +453,7 @@ int main(void)
         cmocka_unit_test(a_failure_names_its_line),
         cmocka_unit_test(a_failure_that_needs_a_mode_shrinks_as_the_sweep_advises),
         cmocka_unit_test(the_option_features_spares_scenarios_of_older_clusters),
+        cmocka_unit_test(the_option_with_selects_seeds_by_their_text),
         cmocka_unit_test(a_failure_that_needs_an_option_is_repeated),
         cmocka_unit_test(failures_are_grouped_by_cause),
         cmocka_unit_test(all_files_are_read_first),
