@@ -3,6 +3,7 @@
 #include "core/base/minmax.h"
 #include "net_sim/link.h"
 #include "sim/nemesis/nemesis_internal.h"
+#include "sim/replicas/copies.h"
 
 /* A new client logs in, finds the leader, and makes a few requests with a sync on each of several servers. */
 #define ROUNDS 30
@@ -24,6 +25,7 @@ struct work {
     unsigned needs;
     uint64_t bytes;
     uint64_t blocks; /* at most */
+    dfs_time_ns since;
 };
 
 /* How a server's peers experience its fault. */
@@ -47,13 +49,26 @@ static enum symptom symptom_of(const struct sim_fault *fault)
     return IS_STUCK;
 }
 
+/* A plan is of no use for a server that has joined again since, so that hedge fails. */
+static bool has_any_rejoined(const struct sim_run *run, dfs_time_ns since)
+{
+    for (uint32_t data = 0; data < run->cluster->options.data; data++) {
+        const dfs_time_ns joined_at = sim_copies_active_since(run, data);
+
+        if (joined_at != DFS_NEVER && joined_at > since)
+            return true;
+    }
+    return false;
+}
+
 /* Until a server is evicted, each round of parallel blocks may meet it again. */
 static dfs_duration_ns wait_for_data(const struct sim_run *run, enum symptom symptom, struct work work)
 {
     const struct dfs_settings *settings = &run->cluster->options.settings;
     const struct sim_bounds *bounds = &run->scenario->cluster.bounds;
     /* A replica that has refused a read as busy gets no hedge. */
-    const bool can_hedge = bounds->client_streams > 1 && bounds->data_reads_per_peer >= settings->parallel;
+    const bool can_hedge = bounds->client_streams > 1 && bounds->data_reads_per_peer >= settings->parallel &&
+                           !has_any_rejoined(run, work.since);
     const int64_t rounds = 1 + (int64_t)work.blocks / settings->parallel;
     int64_t wait_ns = 0;
 
@@ -165,7 +180,8 @@ static dfs_duration_ns time_without_faults(const struct sim_run *run, struct wor
 
 dfs_duration_ns sim_bound(const struct sim_run *run, unsigned needs, uint64_t bytes, dfs_time_ns since)
 {
-    const struct work work = {needs, bytes, 1 + bytes / (uint64_t)run->scenario->cluster.settings.block_min_bytes};
+    const struct work work = {needs, bytes, 1 + bytes / (uint64_t)run->scenario->cluster.settings.block_min_bytes,
+                              since};
     const dfs_duration_ns usual_ns = time_without_faults(run, work);
     dfs_duration_ns bound_ns = SLACK_NS + usual_ns;
 

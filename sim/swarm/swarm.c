@@ -284,6 +284,17 @@ static uint32_t metadata_servers(const struct swarm *swarm)
     return percent < ONE_METADATA_PERCENT + TWO_METADATA_PERCENT ? 2 : 3;
 }
 
+static bool can_lose_host(const struct sim_cluster_words *cluster)
+{
+    const struct sim_bounds *bounds = &cluster->bounds;
+    const bool has_safe_host = cluster->metadata > 1 || cluster->data >= 3 * cluster->servers_per_host;
+
+    /* With lower limits, a dead peer could occupy the last connection, an upload would give up before a hung disk is
+     * noticed, and a read could wait for such a disk until its grant expires. */
+    return has_safe_host && bounds->data_peers_out >= cluster->data && bounds->meta_upload_vain >= PLACEMENTS_FEW &&
+           bounds->client_streams > 1;
+}
+
 void sim_swarm_words(uint64_t seed, uint32_t metadata, struct sim_scenario *scenario)
 {
     struct swarm swarm = {.scenario = scenario, .key = sim_mix(seed, UINT64_C(0x7377617266))};
@@ -313,13 +324,8 @@ void sim_swarm_words(uint64_t seed, uint32_t metadata, struct sim_scenario *scen
         scenario->cluster.journal.external = true;
     if (scenario->cluster.sites == 1)
         scenario->between_sites = (struct sim_network){.loss_seen = false};
-    if (scenario->cluster.metadata == 1 && scenario->cluster.data < 3 * scenario->cluster.servers_per_host)
-        scenario->admin.outages = scenario->admin.reboots = 0; /* no host is safe to stop */
-    if (scenario->cluster.bounds.data_peers_out < scenario->cluster.data)
-        scenario->admin.outages = scenario->admin.reboots = 0; /* a dead peer could occupy the last connection */
-    if (scenario->cluster.bounds.meta_upload_vain < PLACEMENTS_FEW)
-        scenario->admin.outages = scenario->admin.reboots =
-            0; /* an upload would give up before a hung disk is noticed */
+    if (!can_lose_host(&scenario->cluster))
+        scenario->admin.outages = scenario->admin.reboots = 0;
     allow_for_queues(scenario);
     allow_for_operator(scenario);
 }
