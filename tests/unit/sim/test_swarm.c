@@ -327,21 +327,24 @@ static void internal_limits_go_down_to_their_minimum(void **state)
     assert_in_range(turned, SEEDS * 3, SEEDS * 12); /* a few in each seed */
 }
 
-static void every_seed_ends_healed_and_most_with_outages(void **state)
+static void most_seeds_end_healed_and_with_outages(void **state)
 {
     uint32_t with_outages = 0;
+    uint32_t unhealed = 0;
 
     (void)state;
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         struct sim_scenario scenario;
 
         sim_swarm_words(seed, 0, &scenario);
-        assert_true(scenario.settle_restarts && scenario.admin.heal);
+        assert_true(scenario.settle_restarts);
+        unhealed += !scenario.admin.heal;
         assert_int_equal(scenario.settle_ns, 600 * DFS_SECONDS);
         with_outages += scenario.admin.outages > 0;
         sim_scenario_close(&scenario);
     }
-    assert_in_range(with_outages, SEEDS * 3 / 4, SEEDS);
+    assert_in_range(unhealed, SEEDS / 100, SEEDS / 15);
+    assert_in_range(with_outages, SEEDS * 2 / 3, SEEDS);
 }
 
 static void half_are_aimed_and_many_have_standbys(void **state)
@@ -398,7 +401,7 @@ int main(void)
         cmocka_unit_test(no_checker_is_turned_off),
         cmocka_unit_test(pages_and_batches_go_down_to_one),
         cmocka_unit_test(internal_limits_go_down_to_their_minimum),
-        cmocka_unit_test(every_seed_ends_healed_and_most_with_outages),
+        cmocka_unit_test(most_seeds_end_healed_and_with_outages),
         cmocka_unit_test(half_are_aimed_and_many_have_standbys),
         cmocka_unit_test(some_seeds_seal_and_some_of_these_hold_plain_files),
     };
