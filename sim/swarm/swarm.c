@@ -284,15 +284,24 @@ static uint32_t metadata_servers(const struct swarm *swarm)
     return percent < ONE_METADATA_PERCENT + TWO_METADATA_PERCENT ? 2 : 3;
 }
 
+/* Without a hedge, a read could wait for a hung disk until its grant expires. A write that waits for a dead server must
+ * leave room for its repetition. */
+static void allow_for_outages(struct sim_scenario *scenario)
+{
+    if (scenario->admin.outages + scenario->admin.reboots == 0)
+        return;
+    raise_to(&scenario->cluster.bounds.client_streams, 2);
+    raise_to(&scenario->cluster.bounds.data_writes_per_peer, WRITES_FEW);
+}
+
 static bool can_lose_host(const struct sim_cluster_words *cluster)
 {
     const struct sim_bounds *bounds = &cluster->bounds;
     const bool has_safe_host = cluster->metadata > 1 || cluster->data >= 3 * cluster->servers_per_host;
 
-    /* With lower limits, a dead peer could occupy the last connection, an upload would give up before a hung disk is
-     * noticed, and a read could wait for such a disk until its grant expires. */
-    return has_safe_host && bounds->data_peers_out >= cluster->data && bounds->meta_upload_vain >= PLACEMENTS_FEW &&
-           bounds->client_streams > 1;
+    /* With lower limits, a dead peer could occupy the last connection, and an upload would give up before a hung disk
+     * is noticed. */
+    return has_safe_host && bounds->data_peers_out >= cluster->data && bounds->meta_upload_vain >= PLACEMENTS_FEW;
 }
 
 void sim_swarm_words(uint64_t seed, uint32_t metadata, struct sim_scenario *scenario)
@@ -326,6 +335,7 @@ void sim_swarm_words(uint64_t seed, uint32_t metadata, struct sim_scenario *scen
         scenario->between_sites = (struct sim_network){.loss_seen = false};
     if (!can_lose_host(&scenario->cluster))
         scenario->admin.outages = scenario->admin.reboots = 0;
+    allow_for_outages(scenario);
     allow_for_queues(scenario);
     allow_for_operator(scenario);
 }

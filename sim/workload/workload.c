@@ -984,11 +984,12 @@ void sim_workload_evidence(struct sim_workload *workload)
         else if (work->line > 0 && !work->is_again)
             add_step_evidence(workload, i);
     }
-    /* A mix of the swarm, which has no line, may choose other operations every time. */
-    const bool expects_puts =
-        workload->puts_wanted > 0 && (workload->tasks[0].work->line > 0 || run->ledger.asked[SIM_OP_PUT] > 0);
-
-    if (expects_puts && run->ledger.put_acknowledged == 0)
+    if (workload->puts_wanted == 0 || run->ledger.put_acknowledged > 0)
+        return;
+    /* A storm of the swarm, whose entries have no line, may fail all of them. */
+    if (workload->tasks[0].work->line > 0)
         SIM_NOTHING(run, SIM_OF_WORKLOAD, "put", "no PUT was acknowledged");
+    else if (run->ledger.asked[SIM_OP_PUT] > 0)
+        SIM_UNCHECKED(run, "failures", "no PUT was acknowledged");
     sim_successes_judge(&workload->successes, run);
 }
