@@ -39,6 +39,7 @@ struct sim_features {
     dfs_time_ns streamed_at; /* DFS_NEVER: not yet */
     bool has_label;
     uint64_t auth2_requests;
+    dfs_time_ns login_at;       /* the last request for a token, to any auth server */
     uint64_t coded_reads;       /* by clients, during a fault and an expectation on reads */
     dfs_time_ns s3_asked_at;    /* the last request */
     struct sim_host_set asking; /* clients and gateways */
@@ -350,7 +351,7 @@ static void end_classes(struct sim_run *run, bool judges)
              (unsigned long long)classes.fast, (unsigned long long)classes.blocks);
     if (judges && sim_copies_has_shards(run) && sim_scenario_asks_for_coding(run->scenario))
         judge_meetings(run, "coding", meets_coding,
-                       "met no coded block; start it later, aim it at a server with shards or lower erasure_after, "
+                       "met no coded block; start it later, aim it at shards of a current file or lower erasure_after, "
                        "or expect \"coded\" by a later time if the conversion is to run during it");
     const struct sim_expect *reads = expected_reads(run->scenario, DFS_NEVER);
 
@@ -365,21 +366,24 @@ static void end_classes(struct sim_run *run, bool judges)
 
 static void on_auth_request(struct sim_run *run, void *state, const struct sim_seen *seen, unsigned when)
 {
+    struct sim_features *features = state;
+
     (void)when;
-    if (run->zero != DFS_NEVER && seen->message->to == run->cluster->auth2.host)
-        ((struct sim_features *)state)->auth2_requests++;
+    if (run->zero == DFS_NEVER || run->over)
+        return;
+    features->login_at = sim_run_time(run);
+    features->auth2_requests += seen->message->to == run->cluster->auth2.host;
 }
 
-static bool stops_only_primary(const struct sim_fault *fault)
+static bool stops_one_auth(const struct sim_fault *fault)
 {
     const bool stops =
         fault->kind == SIM_FAULT_CRASH || fault->kind == SIM_FAULT_PAUSE || fault->kind == SIM_FAULT_LEAVE;
 
-    return stops && fault->hosts.count == 1 && fault->hosts.refs[0].kind == SIM_HOST_AUTH &&
-           fault->hosts.refs[0].index == 0;
+    return stops && fault->hosts.count == 1 && fault->hosts.refs[0].kind == SIM_HOST_AUTH;
 }
 
-/* Tokens outlast most outages, so an outage of the primary shows nothing unless somebody logs in. */
+/* Tokens outlast most outages, so an outage of an auth server shows nothing unless somebody logs in. */
 static void end_auth2(struct sim_run *run, bool judges)
 {
     const struct sim_scenario *scenario = run->scenario;
@@ -390,13 +394,19 @@ static void end_auth2(struct sim_run *run, bool judges)
         return;
     tell(run, "auth2", "%llu request%s for a token%s", (unsigned long long)requests, requests == 1 ? "" : "s",
          was_promoted ? "; it became the primary" : "");
-    for (size_t i = 0; i < scenario->faults_count && judges && requests == 0 && !was_promoted; i++) {
-        if (!stops_only_primary(&scenario->faults[i]) || !run->features->meetings[i].has_begun)
+    for (size_t i = 0; i < scenario->faults_count && judges; i++) {
+        const struct sim_fault *fault = &scenario->faults[i];
+        const struct meeting *meeting = &run->features->meetings[i];
+
+        if (!stops_one_auth(fault) || !meeting->has_begun || requests > 0)
             continue;
-        SIM_NOTHING(run, SIM_OF_FEATURE, "auth2",
-                    "fault %zu (line %u, %s) stopped auth, but no client asked auth2; add a \"login\" step during it",
-                    sim_fault_number(scenario, i), scenario->faults[i].line, sim_fault_name(scenario->faults[i].kind));
-        return;
+        const bool is_primary = fault->hosts.refs[0].index == 0;
+
+        if (is_primary || run->features->login_at < meeting->at)
+            SIM_NOTHING(run, SIM_OF_FEATURE, "auth2",
+                        "fault %zu (line %u, %s) stopped %s; add a \"login\" step during it",
+                        sim_fault_number(scenario, i), fault->line, sim_fault_name(fault->kind),
+                        is_primary ? "auth, but no client asked auth2" : "auth2, but nobody logged in afterward");
     }
 }
 
@@ -484,13 +494,13 @@ static bool hits_only_gateways(const struct sim_run *run, const struct meeting *
 static void end_clients(struct sim_run *run, bool judges)
 {
     const struct sim_scenario *scenario = run->scenario;
-    dfs_time_ns first_at = DFS_NEVER;
+    size_t last = SIZE_MAX; /* the fault that began last */
 
     for (size_t i = 0; i < scenario->faults_count && judges; i++) {
         const struct meeting *meeting = &run->features->meetings[i];
 
-        if (meeting->has_begun)
-            first_at = dfs_time_min(first_at, meeting->at);
+        if (meeting->has_begun && (last == SIZE_MAX || meeting->at > run->features->meetings[last].at))
+            last = i;
         if (scenario->faults[i].kind != SIM_FAULT_RANDOM && hits_only_idle_clients(run, meeting))
             SIM_NOTHING(
                 run, SIM_OF_FEATURE, "clients",
@@ -501,8 +511,11 @@ static void end_clients(struct sim_run *run, bool judges)
                           sim_fault_number(scenario, i), scenario->faults[i].line,
                           sim_fault_name(scenario->faults[i].kind));
     }
-    if (scenario->s3.steps_count > 0 && first_at != DFS_NEVER && run->features->s3_asked_at < first_at)
-        SIM_UNCHECKED(run, "s3", "no S3 step was sent after the first fault began; add one");
+    if (scenario->s3.steps_count > 0 && last != SIZE_MAX &&
+        run->features->s3_asked_at < run->features->meetings[last].at)
+        SIM_UNCHECKED(run, "s3", "no S3 step was sent after fault %zu (line %u, %s) began; add one",
+                      sim_fault_number(scenario, last), scenario->faults[last].line,
+                      sim_fault_name(scenario->faults[last].kind));
 }
 
 static void end_upgrade(struct sim_run *run, bool judges)

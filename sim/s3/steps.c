@@ -404,7 +404,8 @@ static void finish(const struct task *task)
     else if (allows_any && !task->has_succeeded)
         report_vacuous(task, "never succeeded", "if that is expected, name its \"status\"");
     else if (task->step->bypass && !task->has_bypassed)
-        report_vacuous(task, "bypassed nothing", "no retention was in force; send it earlier, or use a longer \"for\"");
+        report_vacuous(task, "bypassed nothing",
+                       "no retention was in force; give the version a \"retention\" that lasts until then");
 }
 
 void sim_s3_steps_finish(struct sim_s3_steps *steps)

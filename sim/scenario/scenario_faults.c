@@ -810,8 +810,10 @@ static const struct dfs_conf_key rows[] = {
                                "operations\",\"lost answers\",\"late operations\",\"repeated appends\",\"put "
                                "back\",\"lost and recovered\"]}," SIM_REF_SCHEMA("journal") "]}"),
          .table = &journal_table, .help = "The journal shared by the metadata servers fails."),
-    KIND(PROMOTE, "promote", DFS_KEY_CUSTOM, OF_HOSTS,
-         .help = "An operator runs `dfs-auth promote` on the secondary auth server, which becomes the primary."),
+    KIND(
+        PROMOTE, "promote", DFS_KEY_CUSTOM, OF_HOSTS,
+        .help =
+            "An operator runs `dfs-auth promote` on this secondary auth server, such as \"auth2\", which becomes the primary."),
     KIND(SET, "set", DFS_KEY_CUSTOM, .flags = DFS_KEY_FIXED, .offset = AT(stored), .read = sim_stored_read,
          .schema = SIM_REF_SCHEMA("stored_settings"), .words = "cluster-wide settings",
          .help = "An operator runs `dfs config set` for each setting, or `dfs config unset` if its value is null."),

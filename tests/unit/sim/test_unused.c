@@ -232,6 +232,11 @@ static void features_that_no_fault_meets_are_vacuous(void **state)
     "'faults':[{'at':'" at "','storage':'fast'},{'at':'10s','crash':'d4','for':'1s'}]"
     (void)state;
     REPORTS(NO_PRIMARY(""), VACUOUS, "no client asked auth2");
+    REPORTS(CLUSTER("'auth':2") "'workload':[" PUT
+                                "],'faults':[{'at':'5s','crash':'auth'},{'at':'6s','promote':'auth2'}]",
+            VACUOUS, "no client asked auth2");
+    REPORTS(CLUSTER("'auth':2") "'workload':[" PUT "],'faults':[{'at':'5s','crash':'auth2','for':'5s'}]", VACUOUS,
+            "nobody logged in afterward");
     REPORTS(NO_PRIMARY(",{'at':'7s','login':'c1'}"), PASS, "auth2        1 request");
     REPORTS(CLUSTER("'metadata':3,'stream':true") WRITES "'faults':[{'at':'0s','crash':'spare'}]", VACUOUS);
     REPORTS(CLUSTER("'metadata':3,'stream':true") WRITES "'faults':[{'at':'0s','crash':'d1','for':'1s'}]", VACUOUS,
@@ -256,7 +261,10 @@ static void faults_must_meet_the_workload(void **state)
     REPORTS(CLUSTER("'metadata':3") WRITES "'faults':[{'at':'5s','hand_over':'meta2'}]", PASS);
     REPORTS(WRITES "'faults':[{'at':'5s','crash':'c2','for':'1s'}]", VACUOUS, "that no step or request uses");
     REPORTS(STEPS("g2"), VACUOUS, "that no step or request uses");
-    REPORTS(STEPS("d1"), "unchecked    no S3 step was sent after the first fault");
+    REPORTS(STEPS("d1"), "unchecked    no S3 step was sent after fault 1");
+    REPORTS("'s3':{'steps':[{'at':'2s','put':'k'},{'at':'8s','get':'k'}]},"
+            "'faults':[{'at':'4s','crash':'d1','for':'1s'},{'at':'12s','crash':'meta','for':'1s'}]",
+            "unchecked    no S3 step was sent after fault 2");
 #define USING(gateway) \
     "'s3':{'steps':[{'at':'2s','put':'k','gateway':'g2'},{'at':'8s','get':'k','gateway':'" gateway "'}]}," \
     "'faults':[{'at':'5s','for':'1s','crash':'g2'}],'expect':[{'verified':'all'}]"
