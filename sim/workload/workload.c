@@ -984,12 +984,12 @@ void sim_workload_evidence(struct sim_workload *workload)
         else if (work->line > 0 && !work->is_again)
             add_step_evidence(workload, i);
     }
-    if (workload->puts_wanted == 0 || run->ledger.put_acknowledged > 0)
-        return;
+    const bool has_no_put = workload->puts_wanted > 0 && run->ledger.put_acknowledged == 0;
+
     /* A storm of the swarm, whose entries have no line, may fail all of them. */
-    if (workload->tasks[0].work->line > 0)
+    if (has_no_put && workload->tasks[0].work->line > 0)
         SIM_NOTHING(run, SIM_OF_WORKLOAD, "put", "no PUT was acknowledged");
-    else if (run->ledger.asked[SIM_OP_PUT] > 0)
+    else if (has_no_put && run->ledger.asked[SIM_OP_PUT] > 0)
         SIM_UNCHECKED(run, "failures", "no PUT was acknowledged");
     sim_successes_judge(&workload->successes, run);
 }
