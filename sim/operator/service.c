@@ -24,6 +24,7 @@
 #define POLL_NS (500 * DFS_MILLISECONDS)
 #define SAFE_POLLS 140 /* servers rehearse their start once a minute */
 #define MTU_BYTES 576
+#define SLOW_FACTOR 30
 
 #define OF(ROLE) (1u << DFS_ROLE_##ROLE)
 #define OF_ALL (OF(AUTH) | OF(META) | OF(DATA))
@@ -60,7 +61,7 @@ static const struct outage {
     {"refused new connections", OF(DATA), TO_HOST, {.kind = SIM_FAULT_PARTITION, .one_way = true, .firewall = true}},
     {"had a hung disk", OF(META) | OF(DATA), ONE_SERVER, {.kind = SIM_FAULT_DISK_SLOW, .factor = 1000000}},
     /* A leader stays in office with a slow disk. */
-    {"had a slow disk", OF(DATA), ONE_SERVER, {.kind = SIM_FAULT_DISK_SLOW, .factor = 30}},
+    {"had a slow disk", OF(DATA), ONE_SERVER, {.kind = SIM_FAULT_DISK_SLOW, .factor = SLOW_FACTOR}},
     {"had a failed disk", OF(META) | OF(DATA), ONE_SERVER, {.kind = SIM_FAULT_DISK_ERROR}},
     {"had an unreadable disk", OF(DATA), ONE_SERVER, {.kind = SIM_FAULT_DISK_ERROR, .operation = 1 + DFS_DISK_READ}},
     {"had a full disk", OF(META) | OF(DATA), ONE_SERVER, {.kind = SIM_FAULT_DISK_FULL}},
@@ -330,7 +331,18 @@ static unsigned roles_hit(const struct sim_service *self, const struct outage *o
     return roles;
 }
 
-/* Writes continue when a data server is down, but a full disk fails them unless there is a spare host. */
+/* The last server of a chain has half of hop_timeout, and a write may wait for the sync of another. */
+static bool exceeds_hop(const struct sim_service *self, const struct outage *outage, const struct sim_node *node)
+{
+    const struct sim_has has = sim_scenario_has(self->run->scenario, sim_host_index(node->host));
+    const struct dfs_spread *sync = has.sync_latency != NULL ? has.sync_latency : has.latency;
+    const bool is_only_slow = outage->is.factor == SLOW_FACTOR;
+
+    return is_only_slow &&
+           4 * SLOW_FACTOR * (sync->high + has.latency->high) > self->run->cluster->options.settings.hop_timeout_ns;
+}
+
+/* Writes continue when a data server is down. A full or very slow disk fails them, unless there is a spare host. */
 static const struct outage *draw_outage(struct sim_service *self, const struct sim_node *node, uint32_t kinds)
 {
     const struct sim_cluster_options *cluster = &self->run->cluster->options;
@@ -338,7 +350,8 @@ static const struct outage *draw_outage(struct sim_service *self, const struct s
         cluster->data - self->run->scenario->cluster.servers_per_host > cluster->settings.replication;
     const struct outage *outage = &outages[draw(self, kinds)];
     const bool fits_roles = (roles_hit(self, outage, node) & ~outage->roles) == 0;
-    const bool stops_writes = node->role == DFS_ROLE_DATA && outage->is.kind == SIM_FAULT_DISK_FULL && !has_spare;
+    const bool needs_spare = outage->is.kind == SIM_FAULT_DISK_FULL || exceeds_hop(self, outage, node);
+    const bool stops_writes = node->role == DFS_ROLE_DATA && needs_spare && !has_spare;
     /* A server that the leader still reaches may be left with the only replica that a file asks for. */
     const bool hides_only_replica = outage->is.firewall && self->run->cluster->replicated.least == 1;
 
