@@ -498,14 +498,16 @@ static void end_clients(struct sim_run *run, bool judges)
 
     for (size_t i = 0; i < scenario->faults_count && judges; i++) {
         const struct meeting *meeting = &run->features->meetings[i];
+        const bool is_later = last == SIZE_MAX || meeting->at > run->features->meetings[last].at;
 
-        if (meeting->has_begun && (last == SIZE_MAX || meeting->at > run->features->meetings[last].at))
+        if (meeting->has_begun && is_later && !scenario->faults[i].is_again)
             last = i;
         if (scenario->faults[i].kind != SIM_FAULT_RANDOM && hits_only_idle_clients(run, meeting))
-            SIM_NOTHING(
-                run, SIM_OF_FEATURE, "clients",
-                "fault %zu (line %u, %s) hit only clients or gateways that no step or request uses; name one in a step's \"client\" or \"gateway\"",
-                sim_fault_number(scenario, i), scenario->faults[i].line, sim_fault_name(scenario->faults[i].kind));
+            SIM_NOTHING(run, SIM_OF_FEATURE, "clients",
+                        "fault %zu (line %u, %s) hit only clients or gateways that no step or request uses; "
+                        "name one in a step's \"client\" or \"gateway\"",
+                        sim_fault_number(scenario, i), scenario->faults[i].line,
+                        sim_fault_name(scenario->faults[i].kind));
         else if (scenario->s3.steps_count > 0 && hits_only_gateways(run, meeting) && !meeting->is_followed)
             SIM_UNCHECKED(run, "s3", "no S3 step used the gateway of fault %zu (line %u, %s) during or after it",
                           sim_fault_number(scenario, i), scenario->faults[i].line,
