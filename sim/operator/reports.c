@@ -587,12 +587,13 @@ static void remove_orphans(struct sim_console *console)
 {
     const struct dfs_m_lost_page *page = SIM_REQUEST(console, DFS_OK, LOST, lost, 0);
     const uint32_t groups_left = page != NULL ? page->groups_count : 0;
+    struct dfs_m_lost_remove *removals = dfs_alloc_zero_array(groups_left + 1, sizeof *removals);
 
-    if (groups_left == 0)
-        return;
-    const struct dfs_m_lost_remove remove = {.mark = page->groups[0].mark};
-
-    (void)sim_console_call(console, DFS_CLIENT_LOST_REMOVE, &remove, sizeof remove);
+    for (uint32_t i = 0; i < groups_left; i++) /* the next request overwrites the page */
+        removals[i].mark = page->groups[i].mark;
+    for (uint32_t i = 0; i < groups_left; i++)
+        (void)sim_console_call(console, DFS_CLIENT_LOST_REMOVE, &removals[i], sizeof removals[i]);
+    dfs_free(removals);
     SIM_EQUAL(console, groups_left, 0);
 }
 

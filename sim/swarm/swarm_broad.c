@@ -230,7 +230,7 @@ static void add_faults(struct storm *storm)
         sim_storm_background(storm);
     if (!one_in(storm, 3))
         sim_storm_outage(storm);
-    if (one_in(storm, 14))
+    if (one_in(storm, 14) && scenario->cluster.holds.full_ppb == 0) /* repair would fill the other disks */
         lose_too_many(storm);
     else if (storm->swarm->has_victim && has_spare && one_in(storm, 4))
         leave_dead(storm);
