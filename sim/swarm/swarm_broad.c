@@ -207,6 +207,8 @@ static void leave_dead(struct storm *storm)
 
     (void)sim_swarm_fault_of(storm->swarm, SIM_FAULT_CRASH, moment(storm), 0, HOST(DATA, 0));
     sim_swarm_describe(storm->swarm, "It leaves a server", "unreplaced");
+    if (scenario->expects_count > 0) /* files may be lost, and a hard mount would wait for the dead server */
+        scenario->cluster.mount.hard = false;
     scenario->admin.heal = false;
     scenario->admin.outages = 0;
     raise_to(&scenario->admin.status_ns, S(1));

@@ -109,6 +109,12 @@ static bool was_rejected(const struct packed_look *look, const struct dfs_block_
     return look->event->done->verb == DFS_DISK_PUBLISH && sim_packed_is_doubtful(look->event->disk, id);
 }
 
+/* A record that was never synced is durable for a moment if the publication of its pack fails halfway. */
+static bool was_in_failed_pack(const struct packed_look *look, const struct dfs_block_id *id)
+{
+    return look->event->done->verb == DFS_DISK_SYNC_DIR && sim_packed_is_doubtful(look->event->disk, id);
+}
+
 static void on_packed_change(void *arg, const struct dfs_block_id *block, enum sim_packed_change change)
 {
     const struct packed_look *look = arg;
@@ -117,6 +123,8 @@ static void on_packed_change(void *arg, const struct dfs_block_id *block, enum s
         return;
     if (change == SIM_PACKED_UNSYNCED && sim_packed_was_damaged(look->event->disk, block))
         return; /* a new replica is replacing the damaged one */
+    if (change == SIM_PACKED_UNSYNCED && was_in_failed_pack(look, block))
+        return;
     if (change == SIM_PACKED_GONE)
         check_removal(look->run, look->event, *block);
     else if (change == SIM_PACKED_UNSYNCED)
