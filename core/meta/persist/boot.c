@@ -801,10 +801,34 @@ static void on_segment(struct dfs_meta *meta, const uint8_t *bytes, size_t count
 
 /* Answers ------------------------------------------------------------------------------------------------ */
 
+/* The file may be intact, and have the only copy of acknowledged changes. A standby would soon replace it. */
+static void fail_unreadable(struct dfs_meta *meta)
+{
+    const struct meta_boot *boot = meta->boot;
+    char name[DFS_FILE_NAME_BYTES_MAX];
+    char words[DFS_WORDS_BYTES_MAX];
+
+    if (boot->phase == BOOT_MIRROR)
+        meta_mirror_name(meta->journal->mirror.files[boot->at], name);
+    else
+        meta_checkpoint_name(boot->checkpoints[boot->at], name);
+    (void)snprintf(words, sizeof words,
+                   "cannot read %.40s in the data directory; check the disk. If the error persists while another "
+                   "metadata server is the leader, delete that file",
+                   name);
+    meta_fail(meta, DFS_IO, words);
+}
+
 static void on_read_failed(struct dfs_meta *meta, enum dfs_status status)
 {
     struct meta_boot *boot = meta->boot;
+    const bool is_of_standby =
+        boot->phase == BOOT_MIRROR || (boot->phase == BOOT_CHECKPOINT && !meta_lead_is_alone(meta->lead));
 
+    if (is_of_standby && status != DFS_NOT_FOUND) {
+        fail_unreadable(meta);
+        return;
+    }
     if (boot->phase == BOOT_CHECKPOINT) {
         checkpoint_bad(meta);
         return;
