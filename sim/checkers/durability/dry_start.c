@@ -141,7 +141,8 @@ static void complete_read(const struct boot *boot, struct dfs_disk_done *done)
         memcpy(boot->op.buf->bytes, file->memory + offset, count);
         done->count = count;
     } else {
-        done->status = DFS_IO;
+        memset(boot->op.buf->bytes, 0, count);
+        done->count = count;
     }
 }
 
@@ -196,7 +197,7 @@ void sim_dry_start_from(const struct dfs_meta *live, const struct sim_dry_file *
 
 struct listing {
     const struct sim_disk *disk;
-    const char *unreadable;
+    const char *corrupt;
     struct sim_dry_file *files;
     size_t count;
 };
@@ -204,20 +205,20 @@ struct listing {
 static bool add_survivor(void *arg, const char *name, const struct sim_file *file)
 {
     struct listing *listing = arg;
-    const bool is_readable = listing->unreadable == NULL || strcmp(name, listing->unreadable) != 0;
+    const bool is_intact = listing->corrupt == NULL || strcmp(name, listing->corrupt) != 0;
 
     if (sim_surviving_file(listing->disk, name) == NULL)
         return true;
     listing->files = dfs_grow_array(listing->files, listing->count, sizeof *listing->files);
     listing->files[listing->count++] = (struct sim_dry_file){
-        .name = name, .bytes = sim_file_bytes(file, SIM_DURABLE), .file = is_readable ? file : NULL};
+        .name = name, .bytes = sim_file_bytes(file, SIM_DURABLE), .file = is_intact ? file : NULL};
     return true;
 }
 
-void sim_dry_start(const struct dfs_meta *live, const struct sim_disk *disk, const char *unreadable,
+void sim_dry_start(const struct dfs_meta *live, const struct sim_disk *disk, const char *corrupt,
                    struct sim_dry_start *ret_start)
 {
-    struct listing listing = {.disk = disk, .unreadable = unreadable};
+    struct listing listing = {.disk = disk, .corrupt = corrupt};
 
     sim_disk_each(disk, SIM_DURABLE, add_survivor, &listing);
     sim_dry_start_from(live, listing.files, listing.count, live->env.log != NULL, ret_start);

@@ -31,14 +31,14 @@ bool sim_disk_is_intact(const struct sim_disk *disk);
 /* Reads the journal batch at *offset from stable storage, and moves behind it. Number 0: there is no valid one. */
 struct meta_batch sim_durable_batch(const struct sim_file *file, uint64_t *offset);
 
-/* `live` is the server that uses the disk. `unreadable` names a file whose reads fail; NULL: none. */
-void sim_dry_start(const struct dfs_meta *live, const struct sim_disk *disk, const char *unreadable,
+/* `live` is the server that uses the disk. `corrupt` names a file that reads as zeros; NULL: none. */
+void sim_dry_start(const struct dfs_meta *live, const struct sim_disk *disk, const char *corrupt,
                    struct sim_dry_start *ret_start);
 
 struct sim_dry_file {
     const char *name;
     uint64_t bytes;
-    const uint8_t *memory; /* the content, if `file` is NULL. With neither, reads fail */
+    const uint8_t *memory; /* the content, if `file` is NULL. With neither, zeros */
     const struct sim_file *file;
 };
 

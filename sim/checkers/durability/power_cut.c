@@ -3,7 +3,7 @@
  *
  * - Each batch that the server counts as synced, and so may acknowledge, is on stable storage under a durable name.
  * - After a start and after a cleanup, a start from that disk would succeed, and have all those batches.
- * - After a cleanup, that also holds if the newest checkpoint is unreadable, and both starts give the server's state.
+ * - After a cleanup, that also holds if the newest checkpoint is corrupt, and both starts give the server's state.
  *
  * Cleanups resemble each other, so those of a process are judged at growing intervals: 1, 2, 3, 4, 8, 16, and so on.
  *
