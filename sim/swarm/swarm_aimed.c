@@ -528,7 +528,7 @@ static void restart_metadata(struct storm *storm)
         return;
     struct sim_fault *error = sim_swarm_fault(storm->swarm, SIM_FAULT_DISK_ERROR, at_ns, S(1));
 
-    sim_host_refs_add(&error->hosts, SIM_HOST_META, 0); /* while it loads its state */
+    sim_host_refs_add(&error->hosts, SIM_HOST_ALL_META, 0); /* while they load their state */
     error->ppb = DFS_SHARE_ONE / 5;
     error->count = 1;
 }
