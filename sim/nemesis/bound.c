@@ -20,6 +20,7 @@
 #define LEADER_DISK_PATIENCE_NS (20 * DFS_SECONDS)
 #define DATA_DISK_PATIENCE_NS (10 * DFS_SECONDS)
 #define EVICTION_INTERVALS 3
+#define REJOIN_INTERVALS 12
 
 struct work {
     unsigned needs;
@@ -122,6 +123,18 @@ static bool has_led(const struct sim_run *run, const struct sim_host *host, dfs_
     return run->terms_count == 0;
 }
 
+/* A commit with just enough receipts needs each of their servers, and a new leader waits for those that are absent. */
+static dfs_duration_ns wait_for_startup(const struct sim_run *run, struct work work)
+{
+    const struct dfs_settings *settings = &run->cluster->options.settings;
+    const int64_t least_ns = settings->connect_timeout_ns + REJOIN_INTERVALS * settings->heartbeat_interval_ns;
+
+    if ((work.needs & SIM_NEEDS_WRITE) == 0 || settings->ack != DFS_SETTING_ACK_QUORUM)
+        return 0;
+    return dfs_time_max((dfs_duration_ns)least_ns,
+                        (dfs_duration_ns)(settings->warmup_intervals * settings->heartbeat_interval_ns));
+}
+
 /* The disks of a host fail together, and are noticed together. */
 static dfs_duration_ns wait_for(const struct sim_run *run, const struct sim_injection *injection, struct work work)
 {
@@ -147,6 +160,8 @@ static dfs_duration_ns wait_for(const struct sim_run *run, const struct sim_inje
             wait_ns = (dfs_duration_ns)run->cluster->options.settings.connect_timeout_ns;
         waits_ns[node->role] = dfs_time_max(waits_ns[node->role], wait_ns);
     }
+    if (waits_ns[DFS_ROLE_DATA] > 0 && waits_ns[DFS_ROLE_META] > 0)
+        waits_ns[DFS_ROLE_DATA] = dfs_time_max(waits_ns[DFS_ROLE_DATA], wait_for_startup(run, work));
     return waits_ns[DFS_ROLE_DATA] + waits_ns[DFS_ROLE_META] + waits_ns[DFS_ROLE_AUTH];
 }
 
