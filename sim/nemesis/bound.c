@@ -83,7 +83,8 @@ static dfs_duration_ns wait_for_data(const struct sim_run *run, enum symptom sym
     /* Without a spare host, blocks go to that server until it reports that its disk hangs. */
     const struct sim_cluster_words *cluster = &run->scenario->cluster;
     const bool has_spare = cluster->data - cluster->servers_per_host >= cluster->replication;
-    const dfs_duration_ns timeouts_ns = (dfs_duration_ns)(rounds * settings->request_timeout_ns);
+    const dfs_duration_ns timeouts_ns =
+        (dfs_duration_ns)(rounds * settings->request_timeout_ns + 2 * settings->hop_timeout_ns);
 
     return (dfs_duration_ns)wait_ns + (has_spare ? timeouts_ns : dfs_time_max(timeouts_ns, DATA_DISK_PATIENCE_NS));
 }

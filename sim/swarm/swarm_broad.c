@@ -232,7 +232,8 @@ static void add_faults(struct storm *storm)
         sim_storm_background(storm);
     if (!one_in(storm, 3))
         sim_storm_outage(storm);
-    if (one_in(storm, 14) && scenario->cluster.holds.full_ppb == 0) /* repair would fill the other disks */
+    /* Repair would fill the other disks, and a bucket could lose its rules. */
+    if (one_in(storm, 14) && scenario->cluster.holds.full_ppb == 0 && scenario->s3.gateways == 0)
         lose_too_many(storm);
     else if (storm->swarm->has_victim && has_spare && one_in(storm, 4))
         leave_dead(storm);
