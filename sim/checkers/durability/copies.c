@@ -278,7 +278,17 @@ static void end(struct sim_run *run, void *arg, bool settled)
                           count.first_of != NULL ? count.first_of->path : "?", count.first_copies);
 }
 
+/* An attempt that has timed out may still arrive, even after a later command. */
+static void on_replication(struct sim_run *run, void *, const struct sim_seen *seen, unsigned)
+{
+    const struct dfs_m_replication *request = seen->body;
+
+    if (request != NULL && request->action == DFS_REPLICATION_SET && request->replicas != run->cluster->replicated.last)
+        run->cluster->replicated.last = 0;
+}
+
 static const struct sim_message_hook messages[] = {
+    {.number = DFS_MSG_REPLICATION, .when = SIM_DELIVERED, .seen = on_replication},
     {.number = DFS_MSG_BLOCK_DATA, .when = SIM_SENT | SIM_BLIND, .seen = on_block_data},
     {.number = DFS_MSG_VERIFY, .when = SIM_DELIVERED | SIM_BLIND, .seen = on_verify},
 };
