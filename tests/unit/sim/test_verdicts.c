@@ -83,7 +83,7 @@ static void refused_reads_cover_no_outage(void **state)
               "{'at': '2s', 'get': 'a'}, {'at': '3s', 'repeat': '1s', 'get': 'b'}], "
               "'faults': [{'at': '5s', 'crash': 'data', 'for': '9s'}], "
               "'expect': [{'operations': 'get', 'longest_gap': '2s'}, " VERIFIED "]",
-              SIM_FAIL, "no get was attempted");
+              SIM_FAIL, "no get that could succeed was attempted");
 }
 
 static void a_repeated_step_may_miss_some_times(void **state)
