@@ -86,16 +86,22 @@ static void name_after(const char *file, char name[SIM_NAME_BYTES])
 
 static bool has_wanted(const struct sim_variant *variant, const struct sim_scenario *scenario)
 {
-    const bool needs_mounts = variant->mounts || variant->write_behind || variant->s3;
-    const bool lacks[] = {variant->recommended && !sim_scenario_is_default(scenario),
-                          variant->features && sim_scenario_is_migrated(scenario),
-                          variant->s3 && scenario->s3.gateways == 0,
-                          variant->trees && scenario->trees.runs == 0,
-                          variant->packs && !sim_scenario_has_packs(scenario),
-                          variant->erasure && !sim_scenario_may_code(scenario),
-                          needs_mounts && sim_scenario_mounts(scenario) == 0};
+    const struct {
+        bool is_wanted;
+        bool is_present;
+    } traits[] = {{variant->recommended, sim_scenario_is_default(scenario)},
+                  {variant->features, !sim_scenario_is_migrated(scenario)},
+                  {variant->s3, scenario->s3.gateways > 0},
+                  {variant->trees, scenario->trees.runs > 0},
+                  {variant->packs, sim_scenario_has_packs(scenario)},
+                  {variant->erasure, sim_scenario_may_code(scenario)},
+                  {variant->mounts || variant->write_behind || variant->s3, sim_scenario_mounts(scenario) > 0}};
 
-    return memchr(lacks, true, sizeof lacks) == NULL;
+    for (size_t i = 0; i < sizeof traits / sizeof traits[0]; i++) {
+        if (traits[i].is_wanted && !traits[i].is_present)
+            return false;
+    }
+    return true;
 }
 
 static bool has_text(const struct sim_scenario *scenario, const char *wanted)
