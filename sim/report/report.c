@@ -154,7 +154,9 @@ static void print_in_sync(FILE *out, const json_t *term)
         const json_t *set = json_array_get(sets, i);
         const json_t *hosts = json_object_get(set, "hosts");
 
-        (void)fprintf(out, "%s%s", i == 0 ? "; in sync: " : ", then ", json_array_size(hosts) == 0 ? "none" : "");
+        (void)fputs(i == 0 ? "; in sync: " : ", then ", out);
+        if (json_array_size(hosts) == 0)
+            (void)fputs("none", out);
         for (size_t k = 0; k < json_array_size(hosts); k++)
             (void)fprintf(out, "%s%s", k > 0 ? " and " : "", json_string_value(json_array_get(hosts, k)));
         if (integer(set, "from_ms") > integer(term, "from_ms"))
