@@ -31,6 +31,7 @@ extern const struct sim_checker sim_checker_authority;
 extern const struct sim_checker sim_checker_limits;
 extern const struct sim_checker sim_checker_zones;
 extern const struct sim_checker sim_checker_shards;
+extern const struct sim_checker sim_checker_repair;
 extern const struct sim_checker sim_checker_tree;
 extern const struct sim_checker sim_checker_references;
 extern const struct sim_checker sim_checker_snapshots;

@@ -18,6 +18,7 @@ const struct sim_checker *const sim_checkers[] = {
     &sim_checker_limits,
     &sim_checker_zones,
     &sim_checker_shards,
+    &sim_checker_repair,
     &sim_checker_tree,
     &sim_checker_references,
     &sim_checker_snapshots,

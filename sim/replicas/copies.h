@@ -41,6 +41,7 @@ struct sim_block {
     uint64_t holding;           /* the holders that have it now, bits by place in `holders` (risk.c) */
     uint64_t corrupt;           /* the same for copies that their servers have reported as bad */
     uint64_t taken;             /* the same for copies on disks that a fault has taken away */
+    uint64_t yielded;           /* the same for spare replicas that were trimmed for their space */
     struct sim_holder *holders; /* points to holders_own or to an allocation; NULL: none */
     uint32_t holders_count;
     uint32_t holders_room;
@@ -221,7 +222,7 @@ struct sim_copies_count {
     uint64_t whole;  /* with min(replication, active) good copies on active servers */
     uint64_t under;
     uint64_t lost;    /* of `under`: no running server has a good copy */
-    uint64_t waiting; /* of `under`: whole as soon as servers in MAINTENANCE are back */
+    uint64_t waiting; /* of `under`: whole as soon as servers are back, or the disks are emptier */
     uint64_t
         unread; /* of `under`: only rotten copies are missing, which no one has read and no scrub finds within `settle` */
     uint64_t missing; /* of `under`: all others, which repair should be copying */

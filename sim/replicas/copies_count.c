@@ -7,6 +7,7 @@
 #include "core/base/mem.h"
 #include "sim/replicas/shards.h"
 #include "core/base/minmax.h"
+#include "sim/replicas/policy.h"
 
 #include <string.h>
 
@@ -151,6 +152,16 @@ static struct shard_counts count_shards(struct sim_run *run, const struct sim_bl
     return counts;
 }
 
+/* Its copy would fit, but would take space that repair leaves to writes. */
+static bool is_over_budget(struct sim_run *run, const struct sim_block *block, const struct sim_host_set *active)
+{
+    if (!run->copies->is_tight)
+        return false;
+    const struct sim_prospect prospect = sim_block_prospect(run, block, active, active);
+
+    return prospect.permitted == SIM_USE_NONE && prospect.is_over_budget;
+}
+
 static void look_at_block(struct sim_run *run, const struct sim_version *version, struct sim_block *block,
                           const struct sim_host_set *active, uint32_t wanted_max, struct sim_copies_count *count)
 {
@@ -161,7 +172,7 @@ static void look_at_block(struct sim_run *run, const struct sim_version *version
 
     count_copies(run, block, active, &copies);
     count->blocks++;
-    /* No server gets two shards, and fewer than four are of no use. */
+    /* Fewer than four are of no use. The checker `repair` judges whether a server must get a second one. */
     const uint32_t shards_wanted = wanted > sim_shards_as_replicas(DFS_SHARDS)
                                        ? UINT32_MAX
                                        : (uint32_t)dfs_max(dfs_min(DFS_SHARDS, wanted_max), DFS_SHARDS_NEEDED);
@@ -184,6 +195,8 @@ static void look_at_block(struct sim_run *run, const struct sim_version *version
     else if (copies.good + copies.maintained + count_unread(run, block, active) >= wanted ||
              shards.unread >= shards_wanted)
         count->unread++;
+    else if (is_over_budget(run, block, active))
+        count->waiting++;
     else
         is_missing = true;
     count->missing += is_missing;
@@ -234,6 +247,7 @@ static void look(struct sim_run *run, const char *path, const struct sim_host_se
     struct sim_copies *copies = run->copies;
 
     *ret_count = (struct sim_copies_count){.active = sim_host_set_count(active)};
+    copies->is_tight = sim_budgets_are_tight(run);
     if (path == NULL)
         copies->missing = (struct sim_missing){.step = 1};
     dfs_list_each(at, &copies->live)

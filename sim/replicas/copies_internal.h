@@ -67,6 +67,7 @@ struct sim_copies {
     struct sim_host **hosts; /* the host with each data server's identity; a fault may have given it to another one */
     struct sim_host_set active;     /* as last seen */
     struct sim_host_set maintained; /* in MAINTENANCE: they have stopped and will come back */
+    bool is_tight;                  /* at the last look, a budget of repair may have mattered (policy.h) */
     struct sim_missing missing;
     struct sim_forged forged;
     uint8_t *bytes; /* room to read a block file */

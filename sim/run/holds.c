@@ -96,7 +96,7 @@ static void ring_fill(struct build *build)
         if (node->has.joins_ns > 0)
             continue;
         dfs_keyring_locate(&build->ring, (uint16_t)i,
-                           (struct dfs_domain){(uint16_t)node->has.zone, (uint16_t)node->has.first});
+                           (struct dfs_domain){(uint16_t)node->has.zone, (uint16_t)node->has.first, (uint16_t)i});
         dfs_keyring_add(&build->ring, (uint16_t)i, &node->id, capacity);
         build->free_bytes[i] = capacity - (uint64_t)((sim_u128)capacity * ppb / SIM_PPB_ONE);
     }

@@ -44,9 +44,8 @@ static void print_balance(struct cli_session *session, const struct dfs_m_rebala
         (void)printf("nothing to move: each server has its share. A host keeps its replica of a block if the other "
                      "hosts have theirs, so a full host may need another disk\n");
     else
-        (void)printf("%s to move, which takes at least %llu s at %s/s (setting rebalance_bandwidth)\n",
-                     cli_size(left, sizes[0]), (unsigned long long)(rate == 0 ? 0 : left / rate),
-                     cli_size(rate, sizes[1]));
+        (void)printf("%s to move, which takes about %llu s at %s/s\n", cli_size(left, sizes[0]),
+                     (unsigned long long)(rate == 0 ? 0 : left / rate), cli_size(rate, sizes[1]));
     if (done->runs != 0)
         (void)printf(
             "rebalancing is running; see its progress with dfs status, or cancel it with dfs rebalance --stop\n");

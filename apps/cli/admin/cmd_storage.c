@@ -138,7 +138,7 @@ static void print_progress(const struct listing *listing)
         (void)printf("%s cannot be converted now: %s\n", cli_size(listing->waiting_bytes, sizes[0]),
                      listing->page->obstacle.at);
     else
-        (void)printf("%s to convert in the cluster, which takes at least %s at %s/s (setting rebalance_bandwidth)\n",
+        (void)printf("%s to convert in the cluster, which takes about %s at %s/s\n",
                      cli_size(listing->waiting_bytes, sizes[0]),
                      dfs_duration_text((int64_t)(rounded(seconds_left(listing)) * DFS_SECONDS)).text,
                      cli_size(listing->page->bytes_per_s, sizes[1]));

@@ -137,6 +137,7 @@ static void send_join(struct data_control *control)
         .name = dfs_text_of(control->server->config.name),
         .host = dfs_text_of(control->server->config.host),
         .filesystem = has_quota ? 0 : control->server->config.filesystem,
+        .disk = control->server->config.filesystem,
         .release = control->server->config.release,
         .http = control->server->config.http,
         .is_fast = control->server->config.is_fast,

@@ -35,6 +35,7 @@ struct meta_result meta_on_drain(struct dfs_meta *meta, struct meta_request *req
         meta_node_record(meta, node, &record);
         record.draining = drain->on;
         meta_append(meta, META_RECORD_NODE, &record);
+        meta_scan_members(meta);
         meta_member_refresh(meta, node, "drain");
         meta_safety_update_away(meta);
         if (node->state == before) /* joining or in maintenance: no state change triggers the scan */

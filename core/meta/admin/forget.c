@@ -11,6 +11,7 @@
 #include "core/meta/copies/disputes.h"
 #include "core/meta/copies/repair.h"
 #include "core/meta/copies/safety.h"
+#include "core/meta/copies/scan.h"
 #include "core/meta/members/members.h"
 #include "core/meta/persist/append.h"
 #include "core/meta/failover/servers.h"
@@ -78,6 +79,7 @@ static void forget(struct dfs_meta *meta, struct meta_node *node, const struct d
         record.replaced_s = meta->wall / DFS_SECONDS;
     meta_append_group(meta);
     meta_append(meta, META_RECORD_SERVER, &record);
+    meta_scan_members(meta);
 }
 
 /* Appends nothing, and must not wait for room in the journal: it may be full because this server is lost. */

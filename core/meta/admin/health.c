@@ -113,12 +113,12 @@ static void add_domains(const struct dfs_meta *meta, uint64_t lost, struct dfs_m
     done->hosts = repair->census.domains.hosts;
     done->zones = repair->census.domains.zones;
     done->misplaced = repair->census.misplaced;
-    if (!meta->nodes->warm || meta->scans->block != 0 || lost > 0 || repair->one_copy > 0 || least.servers == 0)
+    if (!meta->nodes->warm || meta->scans->block != 0 || lost > 0 || repair->one_copy > 0 || least.disks == 0)
         return;
     done->host_losses = losses_left(meta, least.domains.hosts);
     done->zone_losses = losses_left(meta, least.domains.zones);
     /* A cluster on a single host can only be protected against the loss of disks. A note says so. */
-    done->losses_survivable = meta_nodes_span_hosts(meta->nodes) ? done->host_losses : losses_left(meta, least.servers);
+    done->losses_survivable = meta_nodes_span_hosts(meta->nodes) ? done->host_losses : losses_left(meta, least.disks);
 }
 
 /* Notes: what an operator should know beside the figures. Each function writes one sentence, or returns false. --------- */
@@ -287,7 +287,7 @@ static bool note_few_hosts(const struct dfs_meta *meta, char ret_words[DFS_WORDS
                        "%u hosts have data servers, so some of a block's %u replicas share a host; add data servers on "
                        "other hosts",
                        hosts, meta->config.replication);
-    return meta->nodes->warm && hosts > 0 && hosts < meta->config.replication && meta->repair->census.servers > hosts;
+    return meta->nodes->warm && hosts > 0 && hosts < meta->config.replication && meta->repair->census.disks > hosts;
 }
 
 static bool note_misplaced(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
@@ -296,10 +296,10 @@ static bool note_misplaced(const struct dfs_meta *meta, char ret_words[DFS_WORDS
 
     (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX, "%llu blocks have replicas that share a host or zone; %s",
                    (unsigned long long)misplaced,
-                   meta->rebalance->is_stuck
+                   meta->repair->queues[META_QUEUE_CROWDED].count > 0
                        ? "the replicas cannot be moved now. Possible causes: other hosts or zones are full, the "
                          "blocks need repair first, or a server is down"
-                       : "the replicas are being moved in the background, at the rate set by rebalance_bandwidth");
+                       : "the replicas are being moved");
     return misplaced > 0;
 }
 
@@ -397,7 +397,7 @@ static bool (*const notes[])(const struct dfs_meta *meta, char ret_words[DFS_WOR
     note_ack,          note_overloaded,   note_drained,     note_few_hosts,     note_misplaced,    note_plain,
     note_joining,      note_availability, note_many_replicas, note_etcd_release,
     note_without_acls, note_no_schedule,  note_refill,      meta_packing_note,
-    meta_note_conversions, meta_note_no_spare_disk, meta_note_classes
+    meta_note_conversions, meta_note_shared_disks, meta_note_classes
     /* clang-format on */
 };
 #define NOTES (sizeof notes / sizeof notes[0])

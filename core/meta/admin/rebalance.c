@@ -7,7 +7,6 @@
 #include "core/base/assert.h"
 #include "core/meta/copies/repair.h"
 #include "core/meta/nodes/table.h"
-#include "core/meta/persist/append.h"
 
 struct meta_intent meta_intent_rebalance(struct dfs_m_rebalance *body)
 {
@@ -19,14 +18,10 @@ struct meta_result meta_on_rebalance(struct dfs_meta *meta, struct meta_request 
                                      const struct dfs_m_rebalance *body)
 {
     const struct meta_rebalance *rebalance = meta->rebalance;
-    const bool on = body->action == DFS_REBALANCE_BEGIN;
-    struct dfs_m_rebalance_done done = {.bytes_per_s = meta->config.rebalance_bandwidth_bytes_per_s};
+    struct dfs_m_rebalance_done done = {.bytes_per_s = meta_rebalance_rate(meta)};
 
-    if (body->action != DFS_REBALANCE_ASK && on != meta_rebalance_runs(meta)) {
-        meta_append_group(meta);
-        meta_append(meta, META_RECORD_REBALANCE, &(struct meta_r_rebalance){.on = on});
-        meta_rebalance_begin(meta);
-    }
+    if (body->action != DFS_REBALANCE_ASK)
+        meta_rebalance_set(meta, body->action == DFS_REBALANCE_BEGIN);
     done.runs = meta_rebalance_runs(meta);
     done.left_bytes = meta_rebalance_look(meta);
     done.moving = meta->repair->moves.count;

@@ -16,6 +16,7 @@
 #include "core/meta/tree/read.h"
 #include "core/base/minmax.h"
 #include "core/meta/copies/rebalance.h"
+#include "core/meta/copies/risk.h"
 
 #include <stdio.h>
 
@@ -27,7 +28,7 @@
 
 /* Of the data servers that are meant to stay, running or not. */
 struct capacity {
-    uint32_t servers;
+    uint32_t disks;
     uint32_t hosts;
     uint32_t zones;
     uint32_t shards; /* of one block that they can hold within the limit */
@@ -41,6 +42,7 @@ static bool stays(const struct meta_node *node)
 static struct capacity capacity_of(const struct dfs_meta *meta)
 {
     uint16_t on_host[DFS_NODES_MAX] = {0};
+    bool has_disk[DFS_NODES_MAX] = {false};
     uint16_t in_zone[DFS_ZONES_MAX] = {0};
     struct capacity capacity = {0};
     uint32_t by_hosts = 0;
@@ -48,10 +50,12 @@ static struct capacity capacity_of(const struct dfs_meta *meta)
 
     for (uint16_t i = 0; i < (uint16_t)meta->nodes->count; i++) {
         const struct dfs_domain domain = dfs_keyring_domain(&meta->nodes->ring, i);
+        const uint16_t disk = meta_domain_of(meta->repair, i, META_DISKS);
 
-        if (!stays(meta_node_at(meta, i)))
+        if (!stays(meta_node_at(meta, i)) || has_disk[disk])
             continue;
-        capacity.servers++;
+        has_disk[disk] = true;
+        capacity.disks++;
         capacity.hosts += on_host[domain.host] == 0;
         if (on_host[domain.host]++ >= DFS_SHARDS_PARITY)
             continue;
@@ -59,8 +63,17 @@ static struct capacity capacity_of(const struct dfs_meta *meta)
         capacity.zones += in_zone[domain.zone] == 0;
         by_zones += in_zone[domain.zone]++ < DFS_SHARDS_PARITY;
     }
-    capacity.shards = capacity.zones > 1 ? by_zones : capacity.hosts > 1 ? by_hosts : capacity.servers;
+    capacity.shards = capacity.zones > 1 ? by_zones : capacity.hosts > 1 ? by_hosts : capacity.disks;
     return capacity;
+}
+
+static bool shares_disks(const struct dfs_meta *meta)
+{
+    uint32_t servers = 0;
+
+    for (uint16_t i = 0; i < (uint16_t)meta->nodes->count; i++)
+        servers += stays(meta_node_at(meta, i));
+    return capacity_of(meta).disks < servers;
 }
 
 static struct meta_result check_cluster(struct dfs_meta *meta, bool is_confirmed)
@@ -71,8 +84,12 @@ static struct meta_result check_cluster(struct dfs_meta *meta, bool is_confirmed
     const uint32_t domains = by_zone ? has.zones : has.hosts;
 
     DFS_ASSERT(words != NULL);
-    if (has.shards >= DFS_SHARDS && (has.hosts >= DFS_SHARDS || is_confirmed))
+    if (has.shards >= DFS_SHARDS && (is_confirmed || (has.hosts >= DFS_SHARDS && !meta->repair->has_one_disk)))
         return meta_status(DFS_OK, NULL);
+    if (has.shards >= DFS_SHARDS && meta->repair->has_one_disk)
+        return meta_status(DFS_PRECONDITION_FAILED,
+                           "all data servers share one disk, so coded data survives the loss of "
+                           "two data servers, but not of that disk");
     if (has.shards >= DFS_SHARDS)
         return meta_status(
             DFS_PRECONDITION_FAILED,
@@ -87,11 +104,12 @@ static struct meta_result check_cluster(struct dfs_meta *meta, bool is_confirmed
                        by_zone ? "zone" : "host", by_zone ? "zone" : "host");
     else
         (void)snprintf(words, DFS_WORDS_BYTES_MAX,
-                       "erasure coding needs six disks%s, but only %u count here; add %u more",
+                       "erasure coding needs six disks%s, but only %u count here; add %u more%s",
                        domains == 1 ? ""
                        : by_zone    ? ", of which at most two per zone count"
                                     : ", of which at most two per host count",
-                       has.shards, DFS_SHARDS - has.shards);
+                       has.shards, DFS_SHARDS - has.shards,
+                       shares_disks(meta) ? ". Directories on one file system are one disk" : "");
     return meta_status(DFS_NOT_ENOUGH_NODES, words);
 }
 
@@ -206,7 +224,7 @@ struct meta_result meta_on_storage(struct dfs_meta *meta, struct meta_request *r
 {
     struct dfs_w_label labels[DFS_LABELS_PAGE_MAX];
     struct dfs_m_storage_page page = {.labels = labels,
-                                      .bytes_per_s = meta->config.rebalance_bandwidth_bytes_per_s,
+                                      .bytes_per_s = meta_rebalance_rate(meta),
                                       .after_ms = meta->config.erasure_after_ns / DFS_MILLISECONDS};
     const struct meta_result result =
         body->action == DFS_STORAGE_SET ? set_label(meta, request, body) : meta_status(DFS_OK, NULL);
@@ -233,7 +251,7 @@ bool meta_note_conversions(const struct dfs_meta *meta, char ret_words[DFS_WORDS
 {
     const uint64_t waiting = meta_labels_waiting(meta);
     const char *obstacle = meta_conversions_obstacle(meta);
-    const uint64_t minutes = waiting / meta->config.rebalance_bandwidth_bytes_per_s / 60 + 1;
+    const uint64_t minutes = waiting / meta_rebalance_rate(meta) / 60 + 1;
     const bool in_gigabytes = waiting >= 10 * GIGABYTE;
     const unsigned long long amount = in_gigabytes ? waiting / GIGABYTE : (waiting + MEGABYTE - 1) / MEGABYTE;
     const char *unit = in_gigabytes ? "GB" : "MB";
@@ -250,13 +268,22 @@ bool meta_note_conversions(const struct dfs_meta *meta, char ret_words[DFS_WORDS
     return waiting > 0;
 }
 
-bool meta_note_no_spare_disk(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
+bool meta_note_shared_disks(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])
 {
-    (void)snprintf(
-        ret_words, DFS_WORDS_BYTES_MAX,
-        "coded data uses all six disks, so the shards of a failed disk are rebuilt only after it is replaced; "
-        "a seventh disk avoids that");
-    return meta->map->stripes.count > 0 && capacity_of(meta).servers == DFS_SHARDS;
+    const uint32_t disks = capacity_of(meta).disks;
+
+    if (meta->repair->has_one_disk)
+        (void)snprintf(
+            ret_words, DFS_WORDS_BYTES_MAX,
+            "all data servers share one disk: replicas protect against the loss of a data server, but not of "
+            "that disk");
+    else
+        (void)snprintf(ret_words, DFS_WORDS_BYTES_MAX,
+                       "some data servers share a file system, so the cluster has only %u disks; see dfs node list",
+                       disks);
+    if (meta->repair->has_one_disk)
+        return meta->nodes->rooms.targets > 1;
+    return shares_disks(meta);
 }
 
 bool meta_note_classes(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX])

@@ -5,7 +5,7 @@
 #include "core/meta/server/server.h"
 
 bool meta_note_conversions(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX]);
-bool meta_note_no_spare_disk(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX]);
+bool meta_note_shared_disks(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX]);
 bool meta_note_classes(const struct dfs_meta *meta, char ret_words[DFS_WORDS_BYTES_MAX]);
 
 /* The data servers that a complete block needs, for its replicas or shards. */

@@ -87,7 +87,7 @@ static void look_at_servers(const struct dfs_meta *meta, const struct question *
         else
             page->keepers += (meta_room_rights(&meta->nodes->rooms, (uint16_t)i) & META_RIGHT_STAYS) != 0;
     }
-    page->room_bytes = meta_rooms_free(&meta->nodes->rooms, question->named);
+    page->room_bytes = meta_rooms_for_repair(&meta->nodes->rooms, question->named);
     page->stops = meta_outlook(meta, &question->hosts).stops;
     page->objection = dfs_text_of(objection != NULL ? objection : "");
     (void)snprintf(words[0], DFS_WORDS_BYTES_MAX,

@@ -110,14 +110,18 @@ static uint32_t choose(struct dfs_meta *meta, const struct meta_upload *upload, 
 {
     const uint32_t wanted = upload->copies_wanted;
     const uint32_t needed = meta_ack_needed(meta, upload->ack, wanted, NULL);
-    const uint32_t count = meta_nodes_place(meta, id, meta_upload_length(upload, id->index), upload->is_fast, wanted,
-                                            excluded->nodes, skipped, nodes);
+    const uint32_t length = meta_upload_length(upload, id->index);
+    const uint32_t count = meta_nodes_place(meta, id, length, upload->is_fast, wanted, excluded->nodes, skipped, nodes);
     uint16_t present[DFS_REPLICAS_MAX] = {0};
     uint32_t present_count = 0;
 
-    /* The client waits for each server of the grant, so an unfit one is used only if it is indispensable. */
+    /* The client waits for each server of the grant, so an unfit one is used only if it is indispensable. So is one whose
+     * replica would be spare, and exceed its budget. */
     for (uint32_t i = 0; i < count && upload->ack == DFS_ACK_AVAILABLE; i++) {
-        if (!meta_ack_is_absent(meta, nodes[i]))
+        const bool is_needed = present_count + count - i <= needed;
+
+        if (!meta_ack_is_absent(meta, nodes[i]) &&
+            (is_needed || meta_ack_fits(meta, present, present_count, wanted, nodes[i], length)))
             present[present_count++] = nodes[i];
     }
     if (present_count >= needed && meta_ack_is_safe(meta, upload->ack, wanted, present, present_count)) {

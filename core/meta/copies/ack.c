@@ -2,6 +2,7 @@
 
 #include "core/base/minmax.h"
 #include "core/meta/copies/margin.h"
+#include "core/meta/copies/risk.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/state/uploads.h"
 
@@ -12,19 +13,44 @@ uint8_t meta_ack_full(const struct dfs_meta *meta)
 
 bool meta_ack_is_absent(const struct dfs_meta *meta, uint16_t index)
 {
-    const struct meta_rooms *rooms = &meta->nodes->rooms;
-
-    return (meta_room_rights(rooms, index) & META_RIGHT_TARGET) == 0 || meta_room_fitness(rooms, index) == META_UNFIT ||
-           meta_node_at(meta, index)->free_bytes == DFS_ROOM_NONE;
+    return meta_room_is_absent(&meta->nodes->rooms, index);
 }
 
 uint32_t meta_ack_needed(const struct dfs_meta *meta, uint8_t ack, uint32_t wanted, const bool *stopped)
 {
+    const struct meta_rooms *rooms = &meta->nodes->rooms;
     uint32_t present = 0;
+    uint32_t awaited = 0;
+    struct meta_pieces pieces;
 
-    for (uint32_t i = 0; ack == DFS_ACK_AVAILABLE && i < meta->nodes->count && present < wanted; i++)
-        present += !meta_ack_is_absent(meta, (uint16_t)i) && (stopped == NULL || !stopped[i]);
-    return (uint32_t)dfs_max(present, meta_ack_least(ack, wanted));
+    if (ack != DFS_ACK_AVAILABLE)
+        return meta_ack_least(ack, wanted);
+    meta_pieces_init_replicas(&pieces, meta->repair, wanted);
+    for (uint16_t i = 0; i < (uint16_t)meta->nodes->count && pieces.count < wanted; i++) {
+        if (meta_room_is_absent(rooms, i) || (stopped != NULL && stopped[i]))
+            continue;
+        present++;
+        if (!meta_room_was_full(rooms, i))
+            (void)meta_pieces_add_regular(&pieces, i);
+    }
+    for (uint16_t i = 0; i < (uint16_t)meta->nodes->count && pieces.count < wanted; i++) {
+        const bool is_absent = meta_room_is_absent(rooms, i) || (stopped != NULL && stopped[i]);
+
+        awaited += is_absent && i < rooms->count && rooms->at[i].is_member && meta_pieces_add_regular(&pieces, i);
+    }
+    return (uint32_t)dfs_max(dfs_min(present, wanted - awaited), meta_ack_least(ack, wanted));
+}
+
+bool meta_ack_fits(const struct dfs_meta *meta, const uint16_t *nodes, uint32_t count, uint32_t wanted, uint16_t node,
+                   uint32_t length_bytes)
+{
+    struct meta_pieces pieces;
+
+    meta_pieces_init_replicas(&pieces, meta->repair, wanted);
+    for (uint32_t i = 0; i < count; i++)
+        meta_pieces_add(&pieces, nodes[i], DFS_SHARDS_ALL);
+    return meta_pieces_add_regular(&pieces, node) ||
+           meta_room_for(&meta->nodes->rooms, node, META_USE_SPARE) >= length_bytes;
 }
 
 static bool is_safe(const struct dfs_meta *meta, uint8_t ack, uint32_t wanted, uint32_t servers, uint32_t hosts)
@@ -52,13 +78,14 @@ bool meta_ack_awaits_repair(const struct dfs_meta *meta, const struct meta_file 
 
         if (number == 0)
             continue;
-        const struct meta_least fatal = meta_margin_of(meta->repair, number, NULL).fatal;
-
+        const struct meta_margin margin = meta_margin_of(meta->repair, number, NULL);
         const bool is_placeable = meta_blockmap_block(meta->map, number)->queue != META_QUEUE_UNPLACED;
-        const bool omits_present_server =
-            file->ack == DFS_ACK_AVAILABLE && fatal.servers + absent < wanted && is_placeable;
+        const bool omits_present_server = file->ack == DFS_ACK_AVAILABLE &&
+                                          dfs_max(margin.copies, margin.fatal.disks) + absent < wanted && is_placeable;
 
-        if (!is_safe(meta, file->ack, wanted, fatal.servers, fatal.domains.hosts) || omits_present_server)
+        if (!is_safe(meta, file->ack, wanted, (uint32_t)dfs_max(margin.copies, margin.fatal.disks),
+                     margin.fatal.domains.hosts) ||
+            omits_present_server)
             return true;
     }
     return false;

@@ -1,8 +1,8 @@
 /*
  * ack.h - how many replicas a new block needs before its write is acknowledged.
  *
- * DFS_ACK_AVAILABLE needs all of them, except those for which only absent servers are left. Then it needs a majority,
- * on at least two hosts if the cluster has several. So it accepts every write that DFS_ACK_ALL accepts. A full server
+ * DFS_ACK_AVAILABLE needs all of them, except those whose regular place (risk.h) is on an absent server. Then it needs a
+ * majority, on at least two hosts if the cluster has several. So it accepts every write that DFS_ACK_ALL accepts. A full server
  * is not absent.
  */
 #ifndef DFS_CORE_META_COPIES_ACK_H
@@ -25,6 +25,10 @@ bool meta_ack_is_absent(const struct dfs_meta *meta, uint16_t index);
 
 /* The replicas that a block needs now. `stopped` marks further absent servers, by index; it may be NULL. */
 uint32_t meta_ack_needed(const struct dfs_meta *meta, uint8_t ack, uint32_t wanted, const bool *stopped);
+
+/* Whether a new block with replicas on `nodes` may get another one on `node` that its write does not need. */
+bool meta_ack_fits(const struct dfs_meta *meta, const uint16_t *nodes, uint32_t count, uint32_t wanted, uint16_t node,
+                   uint32_t length_bytes);
 
 /* Whether replicas on these distinct servers are at least the minimum of `ack`. */
 bool meta_ack_is_safe(const struct dfs_meta *meta, uint8_t ack, uint32_t wanted, const uint16_t *nodes, uint32_t count);

@@ -1,6 +1,5 @@
 #include "core/meta/copies/conversion_plan.h"
 
-#include "core/meta/copies/rebalance.h"
 #include "core/meta/copies/stripe.h"
 #include "core/meta/nodes/table.h"
 #include "core/base/minmax.h"
@@ -24,6 +23,11 @@ void meta_plan_add_coming(const struct dfs_meta *meta, const struct meta_stripe 
     }
 }
 
+static bool takes_copies(const struct meta_rooms *rooms, uint16_t node)
+{
+    return !meta_room_is_absent(rooms, node) && (meta_room_rights(rooms, node) & META_RIGHT_STAYS) != 0;
+}
+
 /* To shards -------------------------------------------------------------------------------------------------------- */
 
 /* META_NODE_NONE: it has no copy that counts. */
@@ -40,20 +44,21 @@ static uint16_t holder_of(const struct dfs_meta *meta, meta_block_no shard)
 }
 
 /* Among equal places, that with the most free space. */
-static uint16_t shard_target(const struct dfs_meta *meta, meta_block_no shard, const struct meta_spread *spread,
-                             const uint64_t *coming)
+static uint16_t shard_target(const struct dfs_meta *meta, const struct meta_stripe *stripe, meta_block_no shard,
+                             const struct meta_pieces *pieces, const uint64_t *coming)
 {
-    const struct meta_repair *repair = meta->repair;
+    const struct meta_rooms *rooms = &meta->nodes->rooms;
+    const uint64_t file_bytes = meta_block_file_bytes(meta_blockmap_block(meta->map, shard)->length_bytes);
     uint16_t best = META_NODE_NONE;
     uint32_t best_cost = UINT32_MAX;
-    int64_t best_bytes = 0;
+    uint64_t best_bytes = 0;
 
-    for (uint16_t node = 0; node < (uint16_t)repair->rooms->count; node++) {
-        if (!meta_shard_fits(repair, shard, node, coming[node]) ||
-            meta_room_fitness(repair->rooms, node) == META_UNFIT || !meta_spread_allows(repair, spread, node))
+    for (uint16_t node = 0; node < (uint16_t)rooms->count; node++) {
+        if (!takes_copies(rooms, node) || !meta_pieces_allow_shard(pieces, node) ||
+            meta_room_for(rooms, node, meta_coding_use(meta->repair, stripe, node)) < coming[node] + file_bytes)
             continue;
-        const uint32_t cost = meta_spread_cost(repair, spread, node);
-        const int64_t bytes = (int64_t)meta_room_for_shards(&repair->rooms->at[node], true) - (int64_t)coming[node];
+        const uint32_t cost = 2 * meta_pieces_crowding(pieces, node, UINT32_MAX) + meta_room_is_fast(rooms, node);
+        const uint64_t bytes = meta_room_for(rooms, node, META_USE_CODING_BESIDE) - coming[node];
 
         if (cost < best_cost || (cost == best_cost && bytes > best_bytes)) {
             best = node;
@@ -66,25 +71,25 @@ static uint16_t shard_target(const struct dfs_meta *meta, meta_block_no shard, c
 
 static bool plan_shards(const struct dfs_meta *meta, struct meta_stripe *stripe, const uint64_t *coming)
 {
-    struct meta_spread spread = {.count = 0};
+    struct meta_pieces pieces;
 
+    meta_pieces_init_shards(&pieces, meta->repair);
     for (uint32_t i = 0; i < DFS_SHARDS; i++) {
         const uint16_t node = holder_of(meta, stripe->shards[i]);
 
         if (node == META_NODE_NONE)
             continue;
-        if (!meta_spread_allows(meta->repair, &spread, node) ||
-            meta_room_fitness(&meta->nodes->rooms, node) == META_UNFIT)
+        if (!meta_pieces_allow_shard(&pieces, node) || meta_room_fitness(&meta->nodes->rooms, node) == META_UNFIT)
             return false;
-        meta_spread_add(&spread, node);
+        meta_pieces_add(&pieces, node, 1u << i);
     }
     for (uint32_t i = 0; i < DFS_SHARDS; i++) {
         if (holder_of(meta, stripe->shards[i]) != META_NODE_NONE)
             continue;
-        stripe->targets[i] = shard_target(meta, stripe->shards[i], &spread, coming);
+        stripe->targets[i] = shard_target(meta, stripe, stripe->shards[i], &pieces, coming);
         if (stripe->targets[i] == META_NODE_NONE)
             return false;
-        meta_spread_add(&spread, stripe->targets[i]);
+        meta_pieces_add(&pieces, stripe->targets[i], 1u << i);
     }
     return true;
 }
@@ -102,14 +107,10 @@ static bool has_headroom(void *ctx, uint16_t node)
     const struct search *search = ctx;
     const struct dfs_meta *meta = search->meta;
     const struct meta_rooms *rooms = &meta->nodes->rooms;
-    const uint8_t needed = META_RIGHT_TARGET | META_RIGHT_STAYS;
 
-    if ((meta_room_rights(rooms, node) & needed) != needed || meta_blockmap_find(meta->map, search->block, node) != 0)
-        return false;
-    return meta_room_fitness(rooms, node) != META_UNFIT &&
-           rooms->at[node].free_bytes >= meta_node_at(meta, node)->capacity_bytes / META_HEADROOM_PART +
-                                             rooms->at[node].reserved_bytes + search->coming[node] +
-                                             meta_blockmap_block(meta->map, search->block)->length_bytes;
+    return takes_copies(rooms, node) && meta_blockmap_find(meta->map, search->block, node) == 0 &&
+           meta_room_for(rooms, node, META_USE_OPTIONAL) >=
+               search->coming[node] + meta_blockmap_block(meta->map, search->block)->length_bytes;
 }
 
 static bool plan_replicas(const struct dfs_meta *meta, struct meta_stripe *stripe, const uint64_t *coming)
@@ -159,7 +160,7 @@ const char *meta_plan_conversion(struct dfs_meta *meta, struct meta_stripe *stri
 {
     meta_stripe_refresh(meta->repair, stripe);
     clear_targets(stripe);
-    if (stripe->live == 0)
+    if (!stripe->can_be_made)
         return NEEDS_REPAIR;
     if (!to_shards) {
         stripe->goal = plan_replicas(meta, stripe, coming) ? META_GOAL_REPLICATED : META_GOAL_NONE;
@@ -168,7 +169,7 @@ const char *meta_plan_conversion(struct dfs_meta *meta, struct meta_stripe *stri
     if (!meta_nodes_are_all_here(meta))
         return NEEDS_SERVERS;
     if (!stripe->has_shards &&
-        (!stripe->has_replicas || meta_blockmap_block(meta->map, stripe->block)->queue != META_QUEUE_NONE))
+        (!stripe->has_replicas || !meta_queue_is_at_rest(meta_blockmap_block(meta->map, stripe->block)->queue)))
         return NEEDS_REPAIR;
     if (plan_shards(meta, stripe, coming)) {
         stripe->goal = META_GOAL_CODED;

@@ -219,7 +219,7 @@ static enum progress progress_of_queue(uint8_t queue)
 {
     if (queue == META_QUEUE_UNPLACED || queue == META_QUEUE_LOST || queue == META_QUEUE_DISPUTED)
         return PROGRESS_STUCK;
-    return queue == META_QUEUE_NONE ? PROGRESS_MADE : PROGRESS_MAKING;
+    return meta_queue_is_at_rest(queue) ? PROGRESS_MADE : PROGRESS_MAKING;
 }
 
 static enum progress progress_of(const struct dfs_meta *meta, const struct meta_stripe *stripe)
@@ -280,9 +280,7 @@ static uint64_t *coming_bytes(const struct dfs_meta *meta)
 static void conversion_begin(struct dfs_meta *meta, struct meta_stripe *stripe, enum meta_fate fate)
 {
     struct meta_conversions *conversions = meta->conversions;
-    struct meta_rebalance *rebalance = meta->rebalance;
     struct conversion *conversion = dfs_alloc_zero(sizeof *conversion);
-    const uint64_t length_bytes = meta_blockmap_block(meta->map, stripe->block)->length_bytes;
 
     meta_block_id(meta, stripe->block, &conversion->block);
     conversion->fate = fate;
@@ -298,8 +296,7 @@ static void conversion_begin(struct dfs_meta *meta, struct meta_stripe *stripe, 
     conversions->count++;
     conversions->has_begun = true;
     conversions->obstacle = NULL;
-    rebalance->free_at = dfs_time_max(rebalance->free_at, meta->fair) +
-                         length_bytes * DFS_SECONDS / meta->config.rebalance_bandwidth_bytes_per_s;
+    meta_rebalance_charge(meta, meta_blockmap_block(meta->map, stripe->block)->length_bytes);
     meta_block_changed(meta, stripe->block);
 }
 

@@ -83,6 +83,8 @@ static bool are_kept(const struct dfs_meta *meta, meta_block_no block, meta_copy
         return false;
     if (kept->form == META_GOAL_CODED)
         return replicas <= META_STRIPE_REPLICAS && meta_holders_are_within_limit(meta->repair, kept->nodes);
+    if (kept->is_short)
+        return 2 * kept->count > replicas;
     return kept->count >= (meta_block_is_shard(meta->map, like) ? 1 : replicas);
 }
 

@@ -8,7 +8,7 @@
  *             released   an operator gave up the blocks of that epoch (`dfs lost rm`), or a full disk did (garbage.h).
  *   DELETED   the file's EXPIRE is synced. A server that was absent then gets the order when it returns (missed.h).
  *   EXCESS    as many others as wanted were read since the copy became one too many, and all of these still stand on ACTIVE data servers that are not drained.
- *             It has the same digest as they have, unless it was rejected.
+ *             It has the same digest as they have, unless it was rejected. For a spare replica that yields (risk.h), a majority suffices.
  *             Or it belongs to one form of a block, and the other was proved and still stands in the same way (conversions.h).
  *   BAD       the checksum was seen to be wrong, or the copy cannot be read however often it is tried, and it is replaced.
  *
@@ -28,7 +28,8 @@
 
 /* The copies that were read when another one became one too many: where, and in which incarnation. */
 struct meta_kept {
-    uint8_t form; /* enum meta_goal: the replicas of its block, or its shards in order. NONE: copies like itself */
+    uint8_t form;  /* enum meta_goal: the replicas of its block, or its shards in order. NONE: copies like itself */
+    bool is_short; /* a spare replica yields, so a majority of the wanted ones suffices */
     uint32_t count;
     uint16_t nodes[DFS_REPLICAS_MAX];
     uint64_t incarnations[DFS_REPLICAS_MAX];

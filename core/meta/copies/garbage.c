@@ -40,7 +40,7 @@ static bool may_restore_newer_backup(const struct dfs_meta *meta)
 static bool may_release(const struct dfs_meta *meta, enum meta_garbage_term term)
 {
     return meta->config.trash_yields && !may_restore_newer_backup(meta) &&
-           (term == META_GARBAGE_LATER || !meta_unfinished_may_come_back(meta));
+           (term == META_GARBAGE_LATER || meta_unfinished_have_come_back(meta));
 }
 
 uint64_t meta_garbage_orphans(const struct dfs_meta *meta, const struct meta_node *node, enum meta_garbage_term term)
@@ -65,10 +65,13 @@ uint64_t *meta_garbage_survey(const struct dfs_meta *meta, enum meta_garbage_ter
 
         if (meta_ack_is_absent(meta, node->index))
             continue;
-        /* The orphans of a server that must rejoin are not known until its inventory, so all may be garbage. */
+        /* The orphans of a server that must rejoin are not known until its inventory, so all may be garbage. The same
+         * holds while its spare pieces are being trimmed. */
+        const bool is_freeing = node->control.rejoin_asked || meta->fair < meta->nodes->rooms.at[i].freeing_until;
+
         garbage[meta->nodes->rooms.at[i].first] +=
-            node->control.rejoin_asked ? node->capacity_bytes - dfs_min(node->capacity_bytes, node->free_bytes)
-                                       : dead_above(node, 0) + meta_garbage_orphans(meta, node, term);
+            is_freeing ? node->capacity_bytes - dfs_min(node->capacity_bytes, node->free_bytes)
+                       : dead_above(node, 0) + meta_garbage_orphans(meta, node, term);
     }
     return garbage;
 }

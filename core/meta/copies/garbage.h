@@ -13,7 +13,7 @@
 
 enum meta_garbage_term {
     META_GARBAGE_NOW,  /* what can be freed for a write or repair that waits */
-    META_GARBAGE_LATER /* also the orphans that are kept while clients may resume their uploads */
+    META_GARBAGE_LATER /* also the orphans that are kept for the first moments of an epoch */
 };
 
 /* The part of its disk that stays empty. */

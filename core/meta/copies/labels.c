@@ -197,7 +197,7 @@ static enum meta_fate fate_of(const struct dfs_meta *meta, const struct survey *
     if ((note.used & (USED_REPLICATED | USED_CHOSEN)) != 0 || block->file->copies_wanted > META_STRIPE_REPLICAS ||
         (obstacle != META_FATE_TO_SHARDS && stripe->has_replicas))
         return META_FATE_TO_REPLICAS;
-    if (stripe->live == 0)
+    if (!stripe->can_be_made)
         return META_FATE_DAMAGED;
     return block->copies_count > 0 ? META_FATE_TO_SHARDS : META_FATE_DONE;
 }

@@ -38,15 +38,19 @@ static bool may_be_intact(const struct meta_copy *copy, uint8_t rights)
                                               : (rights & META_RIGHT_COUNTS) != 0;
 }
 
-/* Surplus replicas do not count, because they are about to be removed. */
-static struct meta_least fatal_of(const struct meta_repair *repair, const struct holders *kept, uint32_t wanted)
+static struct meta_least fatal_of(const struct meta_pieces *kept)
 {
-    const struct dfs_domains domains = dfs_placement_domains(repair->ring, kept->nodes, kept->count);
-    const uint32_t servers = (uint32_t)dfs_min(kept->count, wanted);
-
     return (struct meta_least){
-        servers,
-        {.zones = (uint32_t)dfs_min(domains.zones, servers), .hosts = (uint32_t)dfs_min(domains.hosts, servers)}};
+        meta_pieces_fatal(kept, META_DISKS),
+        {.zones = meta_pieces_fatal(kept, META_ZONES), .hosts = meta_pieces_fatal(kept, META_HOSTS)}};
+}
+
+/* As meta_pieces_are_complete, from what is known already. */
+static bool are_spread(const struct meta_repair *repair, struct meta_least fatal, uint32_t wanted)
+{
+    return fatal.disks >= dfs_min(wanted, repair->members[META_DISKS]) &&
+           fatal.domains.zones >= dfs_min(wanted, repair->members[META_ZONES]) &&
+           fatal.domains.hosts >= dfs_min(wanted, repair->members[META_HOSTS]);
 }
 
 static uint16_t vital_of(const struct meta_repair *repair, const struct holders *available)
@@ -82,8 +86,9 @@ static struct meta_margin margin_of_replicas(const struct meta_repair *repair, m
                                  .is_damaged = block->copies_bad > 0,
                                  .is_rejected = block->copies_count > 0};
     struct holders available = {.count = 0};
-    struct holders kept = {.count = 0};
+    struct meta_pieces kept;
 
+    meta_pieces_init_replicas(&kept, repair, wanted);
     for (meta_copy_no no = meta_blockmap_first(repair->map, number); no != 0;
          no = meta_blockmap_next(repair->map, no)) {
         const struct meta_copy *copy = meta_blockmap_copy(repair->map, no);
@@ -100,8 +105,8 @@ static struct meta_margin margin_of_replicas(const struct meta_repair *repair, m
             continue;
         margin.is_lost &= !may_be_intact(copy, rights);
         margin.is_stored |= (copy->flags & META_COPY_BAD) == 0;
-        if ((copy->flags & (META_COPY_BAD | META_COPY_EXCESS)) == 0 && (rights & META_RIGHT_STAYS) != 0)
-            add(&kept, copy->node);
+        if (meta_copy_counts(repair, copy, META_RIGHT_STAYS))
+            meta_pieces_add(&kept, copy->node, DFS_SHARDS_ALL);
         if (access == META_ACCESS_GOOD)
             add(&available, copy->node);
         if (access > margin.access) {
@@ -109,8 +114,10 @@ static struct meta_margin margin_of_replicas(const struct meta_repair *repair, m
             margin.vital = copy->node;
         }
     }
-    margin.fatal = fatal_of(repair, &kept, wanted);
-    margin.missing = wanted - margin.fatal.servers;
+    margin.fatal = fatal_of(&kept);
+    margin.copies = (uint32_t)dfs_min(kept.count, wanted);
+    margin.missing = wanted - margin.copies;
+    margin.is_irregular = margin.missing == 0 && !are_spread(repair, margin.fatal, wanted);
     margin.available = available.count;
     margin.unavailable = wanted - (uint32_t)dfs_min(available.count, wanted);
     margin.surplus = available.count + margin.unavailable - wanted;
@@ -134,86 +141,20 @@ static bool suffices(uint32_t shards)
     return dfs_shards_count(shards) >= DFS_SHARDS_NEEDED;
 }
 
-/* The fewest of the domains whose loss leaves fewer than four of the shards that are in them, one each. */
-static uint32_t fatal_domains(const uint16_t *domains, uint32_t count)
+static void add_durability(const struct meta_pieces *kept, uint32_t lacking, struct meta_margin *margin)
 {
-    uint32_t sizes[DFS_SHARDS] = {0};
-    uint32_t left = count;
-    uint32_t lost = 0;
+    uint32_t shards = 0;
 
-    for (uint32_t i = 0; i < count; i++) {
-        uint32_t first = 0;
-
-        while (domains[first] != domains[i])
-            first++;
-        sizes[first]++;
-    }
-    for (; left >= DFS_SHARDS_NEEDED; lost++) {
-        uint32_t largest = 0;
-
-        for (uint32_t i = 1; i < count; i++)
-            largest = sizes[i] > sizes[largest] ? i : largest;
-        left -= sizes[largest];
-        sizes[largest] = 0;
-    }
-    return lost;
-}
-
-static struct meta_least fatal_of_shards(const struct meta_repair *repair, const struct meta_spread *kept)
-{
-    uint16_t zones[DFS_SHARDS];
-    uint16_t hosts[DFS_SHARDS];
-
-    for (uint32_t i = 0; i < kept->count; i++) {
-        zones[i] = dfs_keyring_domain(repair->ring, kept->nodes[i]).zone;
-        hosts[i] = dfs_keyring_domain(repair->ring, kept->nodes[i]).host;
-    }
-    return (struct meta_least){
-        fatal_domains(kept->nodes, kept->count),
-        {.zones = fatal_domains(zones, kept->count), .hosts = fatal_domains(hosts, kept->count)}};
-}
-
-/* One server for each shard that stays. Of duplicates it is the best, as trimming would choose. */
-static struct meta_spread kept_shards(const struct meta_repair *repair, const struct meta_stripe *stripe,
-                                      const bool *stopped)
-{
-    const struct meta_blockmap *map = repair->map;
-    struct meta_spread kept = {.count = 0};
-
-    for (uint32_t turn = 0; turn < 2 * DFS_SHARDS; turn++) {
-        const meta_block_no shard = stripe->shards[turn % DFS_SHARDS];
-        uint16_t best = META_NODE_NONE;
-
-        if ((meta_blockmap_block(map, shard)->copies_count > 1) != (turn >= DFS_SHARDS))
-            continue;
-        for (meta_copy_no no = meta_blockmap_first(map, shard); no != 0; no = meta_blockmap_next(map, no)) {
-            const struct meta_copy *copy = meta_blockmap_copy(map, no);
-            const bool stays = (copy->flags & (META_COPY_BAD | META_COPY_EXCESS)) == 0 &&
-                               (meta_room_rights(repair->rooms, copy->node) & META_RIGHT_STAYS) != 0;
-
-            if (stays && (stopped == NULL || !stopped[copy->node]) &&
-                (best == META_NODE_NONE ||
-                 meta_spread_cost(repair, &kept, copy->node) < meta_spread_cost(repair, &kept, best)))
-                best = copy->node;
-        }
-        if (best != META_NODE_NONE)
-            meta_spread_add(&kept, best);
-    }
-    return kept;
-}
-
-static void add_durability(const struct meta_repair *repair, const struct meta_stripe *stripe, const bool *stopped,
-                           uint32_t lacking, struct meta_margin *margin)
-{
-    const struct meta_spread kept = kept_shards(repair, stripe, stopped);
-
-    if (margin->missing == 0 || kept.count < DFS_SHARDS_NEEDED)
+    for (uint32_t i = 0; i < kept->count; i++)
+        shards |= kept->at[i].shards;
+    if (margin->missing == 0 || !suffices(shards))
         return;
-    const struct meta_least fatal = fatal_of_shards(repair, &kept);
+    const struct meta_least fatal = fatal_of(kept);
 
-    margin->shards = kept.count;
-    margin->missing = DFS_SHARDS - kept.count + lacking;
-    margin->fatal.servers = (uint32_t)dfs_max(margin->fatal.servers, fatal.servers);
+    margin->shards = dfs_shards_count(shards);
+    margin->missing = DFS_SHARDS - margin->shards + lacking;
+    margin->is_irregular = margin->missing == 0 && !meta_pieces_are_complete(kept);
+    margin->fatal.disks = (uint32_t)dfs_max(margin->fatal.disks, fatal.disks);
     margin->fatal.domains.hosts = (uint32_t)dfs_max(margin->fatal.domains.hosts, fatal.domains.hosts);
     margin->fatal.domains.zones = (uint32_t)dfs_max(margin->fatal.domains.zones, fatal.domains.zones);
 }
@@ -228,7 +169,9 @@ static void add_shards(const struct meta_repair *repair, const struct meta_strip
     uint32_t with_access[META_ACCESS_GOOD + 1] = {0};
     uint32_t intact = 0;
     uint32_t stored = 0;
+    struct meta_pieces kept;
 
+    meta_pieces_init_shards(&kept, repair);
     for (meta_copy_no no = 0; (no = meta_blockmap_stored_next(map, stripe->block, no)) != 0;) {
         const struct meta_copy *copy = meta_blockmap_copy(map, no);
         const enum meta_access access = access_of(repair->rooms, copy);
@@ -241,6 +184,8 @@ static void add_shards(const struct meta_repair *repair, const struct meta_strip
             margin->is_affected |= access > META_ACCESS_ERRORS;
             continue;
         }
+        if (meta_copy_counts(repair, copy, META_RIGHT_STAYS))
+            meta_pieces_add(&kept, copy->node, shard);
         intact |= may_be_intact(copy, meta_room_rights(repair->rooms, copy->node)) ? shard : 0;
         stored |= (copy->flags & META_COPY_BAD) == 0 ? shard : 0;
         for (uint32_t level = 0; level <= (uint32_t)access; level++)
@@ -251,7 +196,7 @@ static void add_shards(const struct meta_repair *repair, const struct meta_strip
     margin->is_rejected &= !suffices(stored);
     while (margin->access < META_ACCESS_GOOD && suffices(with_access[margin->access + 1]))
         margin->access++;
-    add_durability(repair, stripe, stopped, lacking, margin);
+    add_durability(&kept, lacking, margin);
 
     const uint32_t good = dfs_shards_count(with_access[META_ACCESS_GOOD]);
 

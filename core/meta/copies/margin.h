@@ -22,6 +22,8 @@ enum meta_access {
 struct meta_margin {
     /* Durability. Stopped and unfit servers count until repair gives up on them; drained servers do not. */
     struct meta_least fatal; /* the fewest failures that destroy the block */
+    uint32_t copies;         /* replicas that stay, as far as they are wanted */
+    bool is_irregular;       /* none is missing, but the block is not complete (risk.h) */
     uint32_t missing;        /* replicas that repair must create */
     bool is_lost;            /* no member has anything that may be intact */
     bool is_stored;          /* some server, in any state, has it without known damage */

@@ -10,6 +10,7 @@
 #include "core/meta/persist/append.h"
 #include "core/meta/persist/apply.h"
 #include "core/meta/copies/stripe.h"
+#include "core/meta/copies/transfers.h"
 #include "core/meta/server/task.h"
 
 #include <string.h>
@@ -20,12 +21,15 @@
 /* A server gives blocks away only if it has this part more than its share. */
 #define SLACK_PART 50
 
-/* After a pass that could not move any misplaced block, the next one waits so many heartbeat intervals, and so long for
+/* After a pass that could not move any block of the wrong class, the next one waits so many heartbeat intervals, and so long for
  * each of these blocks: their search for a target must stay a small part of the server's work. */
 #define STUCK_INTERVALS 10
 #define STUCK_BLOCK_NS (DFS_MILLISECONDS / 10)
 /* The same for each block, after a pass that has left some out. */
 #define PARTIAL_BLOCK_NS (DFS_MILLISECONDS / 100)
+
+/* For each data server, until a rate has been measured. */
+#define ASSUMED_BYTES_PER_S 20'000'000
 
 static void rebalance_init(struct dfs_meta *meta)
 {
@@ -46,8 +50,29 @@ bool meta_rebalance_runs(const struct dfs_meta *meta)
     return meta->records->rebalance.on != 0;
 }
 
-void meta_rebalance_begin(struct dfs_meta *meta)
+void meta_rebalance_charge(struct dfs_meta *meta, uint64_t bytes)
 {
+    const uint64_t rate = meta->config.rebalance_bandwidth_bytes_per_s;
+
+    if (rate > 0)
+        meta->rebalance->free_at = dfs_time_max(meta->rebalance->free_at, meta->fair) + bytes * DFS_SECONDS / rate;
+}
+
+uint64_t meta_rebalance_rate(const struct dfs_meta *meta)
+{
+    if (meta->config.rebalance_bandwidth_bytes_per_s > 0)
+        return meta->config.rebalance_bandwidth_bytes_per_s;
+    if (meta->transfers->rate_per_s > 0)
+        return meta->transfers->rate_per_s;
+    return dfs_max(meta->nodes->rooms.targets, 1) * ASSUMED_BYTES_PER_S;
+}
+
+void meta_rebalance_set(struct dfs_meta *meta, bool on)
+{
+    if (on == meta_rebalance_runs(meta))
+        return;
+    meta_append_group(meta);
+    meta_append(meta, META_RECORD_REBALANCE, &(struct meta_r_rebalance){.on = on});
     meta->rebalance->next = 1;
     meta->rebalance->pass = META_PASS_IDLE;
     meta->nodes_stirred = true;
@@ -191,100 +216,27 @@ static bool may_give(const struct meta_share *share, uint32_t length_bytes)
 
 /* Choosing ------------------------------------------------------------------------------------------------ */
 
-/* The servers of a block's copies. */
-struct holders {
-    uint16_t nodes[DFS_REPLICAS_MAX + 1];
-    uint32_t count;
-};
-
-/* false: not all copies are good ones on servers that stay and take orders, or the block is being moved already. */
-static bool holders_of(const struct dfs_meta *meta, meta_block_no number, struct holders *ret_holders)
+/* Whether it has just the wanted copies, all good ones on servers that stay and take orders. Only one piece of a block
+ * moves at a time, because each move assumes that the others stay. */
+static bool may_move(const struct dfs_meta *meta, meta_block_no number)
 {
     const struct meta_block *block = meta_blockmap_block(meta->map, number);
-    const uint8_t needed = META_RIGHT_STAYS | META_RIGHT_SOURCE;
+    const struct meta_stripe *stripe =
+        meta_block_is_shard(meta->map, number) ? meta_stripe_of(meta->map, number) : NULL;
 
-    ret_holders->count = 0;
-    if (block->file == NULL || block->queue != META_QUEUE_NONE || block->copies_count == 0 ||
+    if (!meta_queue_is_at_rest(block->queue) || block->copies_count == 0 ||
         block->copies_count != meta_block_wanted(meta->map, number) || block->copies_bad > 0 ||
         (block->file->flags & META_FILE_EXPIRING) != 0 || meta_repair_move_of(meta->repair, number) != NULL)
         return false;
     for (meta_copy_no no = meta_blockmap_first(meta->map, number); no != 0; no = meta_blockmap_next(meta->map, no)) {
-        const struct meta_copy *copy = meta_blockmap_copy(meta->map, no);
-
-        if ((copy->flags & META_COPY_EXCESS) != 0 ||
-            (meta_room_rights(&meta->nodes->rooms, copy->node) & needed) != needed)
+        if (!meta_copy_counts(meta->repair, meta_blockmap_copy(meta->map, no), META_RIGHT_STAYS | META_RIGHT_SOURCE))
             return false;
-        ret_holders->nodes[ret_holders->count++] = copy->node;
     }
-    return true;
-}
-
-static bool keeps_domains(const struct dfs_meta *meta, struct holders holders, uint16_t from, uint16_t to)
-{
-    holders.nodes[holders.count++] = to;
-    return meta_repair_may_leave(meta->repair, holders.nodes, holders.count, from);
-}
-
-static bool has_copy(const struct holders *holders, uint16_t node)
-{
-    for (uint32_t i = 0; i < holders->count; i++) {
-        if (holders->nodes[i] == node)
-            return true;
+    for (uint32_t i = 0; i < DFS_SHARDS && stripe != NULL; i++) {
+        if (!stripe->has_shards || meta_repair_move_of(meta->repair, stripe->shards[i]) != NULL)
+            return false;
     }
-    return false;
-}
-
-static bool is_same_class(const struct dfs_meta *meta, uint16_t a, uint16_t b)
-{
-    return meta_room_is_fast(&meta->nodes->rooms, a) == meta_room_is_fast(&meta->nodes->rooms, b);
-}
-
-/* The server that lacks most of its share, and may have the block. */
-static uint16_t choose_target(const struct dfs_meta *meta, const struct holders *holders, uint16_t from,
-                              uint32_t length_bytes)
-{
-    const struct meta_share *shares = meta->rebalance->shares;
-    uint16_t best = META_NODE_NONE;
-    uint64_t best_bytes = 0;
-
-    for (uint16_t i = 0; i < (uint16_t)meta->nodes->count; i++) {
-        const uint64_t lacks =
-            shares[i].share_bytes > shares[i].has_bytes ? shares[i].share_bytes - shares[i].has_bytes : 0;
-
-        if (!shares[i].takes_part || lacks < length_bytes || lacks <= best_bytes || has_copy(holders, i) ||
-            !is_same_class(meta, from, i) || !meta_room_fits(&meta->nodes->rooms, i, length_bytes) ||
-            !keeps_domains(meta, *holders, from, i))
-            continue;
-        best = i;
-        best_bytes = lacks;
-    }
-    return best;
-}
-
-struct route {
-    uint16_t from;
-    uint16_t to; /* META_NODE_NONE: there is no route */
-};
-
-static struct route balancing_route(const struct dfs_meta *meta, const struct holders *holders, uint32_t length_bytes)
-{
-    struct route route = {.to = META_NODE_NONE};
-
-    for (uint32_t i = 0; i < holders->count && route.to == META_NODE_NONE; i++) {
-        route.from = holders->nodes[i];
-        if (may_give(&meta->rebalance->shares[route.from], length_bytes))
-            route.to = choose_target(meta, holders, route.from, length_bytes);
-    }
-    return route;
-}
-
-static bool has_headroom(const struct dfs_meta *meta, uint16_t node, uint32_t length_bytes)
-{
-    const struct meta_share *share = &meta->rebalance->shares[node];
-    const uint64_t headroom = meta_node_at(meta, node)->capacity_bytes / META_HEADROOM_PART;
-
-    return share->takes_part && meta_room_fits(&meta->nodes->rooms, node, length_bytes) &&
-           meta->nodes->rooms.at[node].free_bytes >= headroom + share->coming_bytes + length_bytes;
+    return stripe == NULL || meta_queue_is_at_rest(meta_blockmap_block(meta->map, stripe->block)->queue);
 }
 
 /* What the server has beyond its share; negative if it has less. */
@@ -295,73 +247,64 @@ static int64_t surplus_of(const struct dfs_meta *meta, uint16_t node)
     return (int64_t)(share->has_bytes - share->share_bytes);
 }
 
-/* The class counts less than any failure domain. */
-static int worth_of(const struct dfs_meta *meta, const struct holders *others, uint16_t node, bool wants_fast)
+enum motive { MOTIVE_NONE, MOTIVE_BALANCE, MOTIVE_CLASS };
+
+static enum motive motive_of(const struct dfs_meta *meta, meta_block_no number, uint16_t from, uint16_t to)
 {
-    return 2 * (int)dfs_placement_gain(&meta->nodes->ring, others->nodes, others->count, node) +
-           (meta_room_is_fast(&meta->nodes->rooms, node) == wants_fast);
+    const struct meta_rooms *rooms = &meta->nodes->rooms;
+    const struct meta_share *shares = meta->rebalance->shares;
+    const uint32_t length_bytes = meta_blockmap_block(meta->map, number)->length_bytes;
+
+    if (!shares[to].takes_part || meta_blockmap_find(meta->map, number, to) != 0)
+        return MOTIVE_NONE;
+    if (meta_room_is_fast(rooms, from) == meta_room_is_fast(rooms, to)) {
+        const bool evens = meta_rebalance_runs(meta) && may_give(&shares[from], length_bytes) &&
+                           surplus_of(meta, to) + length_bytes <= 0;
+
+        return evens && meta_room_fits(rooms, to, length_bytes) ? MOTIVE_BALANCE : MOTIVE_NONE;
+    }
+    const bool gains_class = meta_repair_is_misclassed(meta->repair, number) &&
+                             meta_room_is_fast(rooms, to) == meta_repair_wants_fast(meta->repair, number);
+    const bool fits = meta_room_for(rooms, to, META_USE_OPTIONAL) >= shares[to].coming_bytes + length_bytes;
+
+    return gains_class && fits ? MOTIVE_CLASS : MOTIVE_NONE;
 }
 
-/* The move that gains most in failure domains and class. Among equals, from the fullest server to the emptiest. */
-static struct route spreading_route(const struct dfs_meta *meta, const struct holders *holders, uint32_t length_bytes,
-                                    bool wants_fast)
+/* Whether the block would be no worse with this piece on another server. */
+static bool may_leave(struct meta_pieces pieces, uint32_t index, uint16_t to)
 {
-    struct route best = {.to = META_NODE_NONE};
-    int best_gain = 0;
-    int64_t best_slope = INT64_MAX;
+    meta_pieces_add(&pieces, to, pieces.at[index].shards);
+    return meta_piece_is_surplus(&pieces, index);
+}
 
-    for (uint32_t i = 0; i < holders->count; i++) {
-        const uint16_t from = holders->nodes[i];
-        const int lost = worth_of(meta, holders, from, wants_fast);
-        struct holders rest = *holders;
+struct route {
+    uint16_t from;
+    uint16_t to;
+    enum motive motive;
+    int64_t slope;
+};
 
-        rest.nodes[i] = rest.nodes[--rest.count];
+/* Among equal motives, from the fullest server to the emptiest. */
+static struct route best_route(const struct dfs_meta *meta, meta_block_no number)
+{
+    struct route best = {.motive = MOTIVE_NONE, .slope = INT64_MAX};
+    struct meta_pieces pieces;
+
+    meta_pieces_of(meta->repair, number, false, &pieces);
+    for (uint32_t i = 0; i < pieces.count; i++) {
+        const uint16_t from = pieces.at[i].node;
+        const bool may_go = meta_repair_is_misclassed(meta->repair, number) || surplus_of(meta, from) > 0;
+
+        if (pieces.at[i].shards != meta_block_shards(meta->map, number) || !may_go)
+            continue;
         for (uint16_t to = 0; to < (uint16_t)meta->nodes->count; to++) {
-            if (!has_headroom(meta, to, length_bytes) || has_copy(holders, to))
-                continue;
-            const int gain = worth_of(meta, &rest, to, wants_fast) - lost;
-            const int64_t slope = surplus_of(meta, from) - surplus_of(meta, to);
+            const struct route route = {from, to, motive_of(meta, number, from, to),
+                                        surplus_of(meta, from) - surplus_of(meta, to)};
+            const bool is_better = route.motive != best.motive ? route.motive > best.motive : route.slope > best.slope;
 
-            if (gain < best_gain || (gain == best_gain && slope <= best_slope) ||
-                !keeps_domains(meta, *holders, from, to))
-                continue;
-            best = (struct route){.from = from, .to = to};
-            best_gain = gain;
-            best_slope = slope;
+            if (is_better && may_leave(pieces, i, to))
+                best = route;
         }
-    }
-    return best;
-}
-
-/* Spreading takes a shard to a better place. Balancing takes it to one that is no worse, within the limit. */
-static struct route shard_route(const struct dfs_meta *meta, meta_block_no shard, uint16_t from, bool is_misplaced)
-{
-    const struct meta_stripe *stripe = meta_stripe_of(meta->map, shard);
-    const struct meta_spread siblings = meta_shard_siblings(meta->repair, shard);
-    const uint32_t length_bytes = meta_blockmap_block(meta->map, shard)->length_bytes;
-    const uint32_t present = meta_spread_cost(meta->repair, &siblings, from);
-    const bool balances = meta_rebalance_runs(meta) && may_give(&meta->rebalance->shares[from], length_bytes);
-    struct route best = {.from = from, .to = META_NODE_NONE};
-    uint32_t best_cost = present;
-
-    for (uint32_t i = 0; i < DFS_SHARDS; i++) { /* one at a time, because each move assumes that the others stay */
-        if (!stripe->has_shards || meta_repair_move_of(meta->repair, stripe->shards[i]) != NULL)
-            return best;
-    }
-    for (uint16_t to = 0; to < (uint16_t)meta->nodes->count; to++) {
-        if (!meta->rebalance->shares[to].takes_part || !meta_shard_fits(meta->repair, shard, to, 0))
-            continue;
-        const uint32_t cost = meta_spread_cost(meta->repair, &siblings, to);
-        const bool spreads = is_misplaced && cost < present && has_headroom(meta, to, length_bytes);
-        const bool evens =
-            balances && is_same_class(meta, from, to) && surplus_of(meta, to) + (int64_t)length_bytes <= 0 &&
-            meta_room_fits(&meta->nodes->rooms, to, length_bytes) && meta_spread_allows(meta->repair, &siblings, to);
-
-        if ((!spreads && !evens) || cost > best_cost)
-            continue;
-        if (best.to == META_NODE_NONE || cost < best_cost || surplus_of(meta, to) < surplus_of(meta, best.to))
-            best.to = to;
-        best_cost = cost;
     }
     return best;
 }
@@ -370,29 +313,18 @@ static struct route shard_route(const struct dfs_meta *meta, meta_block_no shard
 static bool try_block(struct dfs_meta *meta, meta_block_no number)
 {
     struct meta_share *shares = meta->rebalance->shares;
-    const bool is_misplaced =
-        meta_blockmap_block(meta->map, number)->file != NULL &&
-        (meta_repair_is_misplaced(meta->repair, number) || meta_repair_is_misclassed(meta->repair, number));
-    struct route route = {.to = META_NODE_NONE};
-    struct holders holders;
+    const struct meta_block *block = meta_blockmap_block(meta->map, number);
 
-    if ((!is_misplaced && !meta_rebalance_runs(meta)) || !holders_of(meta, number, &holders))
+    if (block->file == NULL || !(meta_rebalance_runs(meta) || meta_repair_is_misclassed(meta->repair, number)) ||
+        !may_move(meta, number))
         return false;
-    const uint32_t length_bytes = meta_blockmap_block(meta->map, number)->length_bytes;
-    const bool is_shard = meta_block_is_shard(meta->map, number);
+    const struct route route = best_route(meta, number);
 
-    DFS_ASSERT(holders.count > 0);
-    if (is_shard)
-        route = shard_route(meta, number, holders.nodes[0], is_misplaced);
-    else if (is_misplaced)
-        route = spreading_route(meta, &holders, length_bytes, meta_repair_wants_fast(meta->repair, number));
-    if (route.to == META_NODE_NONE && !is_shard && meta_rebalance_runs(meta))
-        route = balancing_route(meta, &holders, length_bytes);
-    if (route.to == META_NODE_NONE)
+    if (route.motive == MOTIVE_NONE)
         return false;
-    shares[route.from].has_bytes -= length_bytes;
-    shares[route.to].has_bytes += length_bytes;
-    shares[route.to].coming_bytes += length_bytes;
+    shares[route.from].has_bytes -= block->length_bytes;
+    shares[route.to].has_bytes += block->length_bytes;
+    shares[route.to].coming_bytes += block->length_bytes;
     meta_repair_move(meta->repair, number, route.from, route.to, meta->fair);
     meta_repair_evaluate(meta->repair, number, META_REPAIR_NEWS, meta->fair);
     return true;
@@ -411,7 +343,7 @@ static void moves_end(struct dfs_meta *meta)
         const bool has_ended = meta_repair_move_state(meta->repair, move) == META_MOVE_ENDED;
         /* Trimming has chosen another replica, because the block's domains or the replicas' health have changed. */
         const uint8_t queue = meta_blockmap_block(meta->map, move->block)->queue;
-        const bool is_overtaken = queue == META_QUEUE_NONE || queue == META_QUEUE_DISPUTED;
+        const bool is_overtaken = meta_queue_is_at_rest(queue) || queue == META_QUEUE_DISPUTED;
 
         next = at->next;
         if (has_ended && meta_blockmap_find(meta->map, move->block, move->to) != 0) {
@@ -454,20 +386,19 @@ static void pass_end(struct dfs_meta *meta)
         rebalance->free_at = meta->fair + interval_ns; /* what was moved is counted anew */
         return;
     }
-    rebalance->spread_at = meta->fair + STUCK_INTERVALS * interval_ns +
-                           (meta->repair->census.misplaced + meta->repair->census.misclassed) * STUCK_BLOCK_NS;
+    rebalance->spread_at =
+        meta->fair + STUCK_INTERVALS * interval_ns + meta->repair->census.misclassed * STUCK_BLOCK_NS;
     if (meta_rebalance_runs(meta) && pass == META_PASS_PARTIAL) {
         rebalance->free_at = meta->fair + interval_ns + meta->map->blocks.used * PARTIAL_BLOCK_NS;
     } else if (meta_rebalance_runs(meta)) {
-        meta_append_group(meta);
-        meta_append(meta, META_RECORD_REBALANCE, &(struct meta_r_rebalance){.on = 0});
+        meta_rebalance_set(meta, false);
         dfs_trace_note(&meta->env, DFS_OK, "the data servers are balanced");
     }
 }
 
 static bool has_work(const struct dfs_meta *meta)
 {
-    return meta_rebalance_runs(meta) || meta->repair->census.misplaced + meta->repair->census.misclassed > 0;
+    return meta_rebalance_runs(meta) || meta->repair->census.misclassed > 0;
 }
 
 /* When the next block may be looked at. */
@@ -476,7 +407,7 @@ static dfs_time_ns look_at(const struct dfs_meta *meta)
     const struct meta_rebalance *rebalance = meta->rebalance;
 
     if (!has_work(meta) || meta_deletions_are_held(meta) || meta->repair->moves.count >= META_MOVES_MAX ||
-        meta->journal->blocked)
+        meta->journal->blocked || meta_repair_has_backlog(meta->repair)) /* the shares will change */
         return DFS_NEVER;
     if (meta_rebalance_runs(meta) || rebalance->openings != meta->repair->openings)
         return rebalance->free_at;
@@ -504,7 +435,10 @@ static dfs_time_ns rebalance_step(struct dfs_meta *meta)
     moves_end(meta);
     if (rebalance->pass == META_PASS_IDLE && meta->fair >= look_at(meta) && is_partial(meta))
         rebalance->pass = META_PASS_PARTIAL;
-    for (uint32_t left = meta->config.bounds.looks; meta->fair >= look_at(meta); left--) {
+    if (meta->fair < look_at(meta))
+        return DFS_NEVER;
+    for (uint32_t left = meta->config.bounds.looks;
+         meta->fair >= rebalance->free_at && meta->repair->moves.count < META_MOVES_MAX; left--) {
         if (left == 0)
             return meta->now;
         if (rebalance->next == 1) {
@@ -521,8 +455,7 @@ static dfs_time_ns rebalance_step(struct dfs_meta *meta)
             continue;
         rebalance->pass = META_PASS_MOVING;
         rebalance->is_stuck = false;
-        rebalance->free_at = dfs_time_max(rebalance->free_at, meta->fair) +
-                             (uint64_t)meta_blockmap_block(meta->map, number)->length_bytes * DFS_SECONDS / rate;
+        meta_rebalance_charge(meta, meta_blockmap_block(meta->map, number)->length_bytes);
     }
     return DFS_NEVER;
 }

@@ -1,10 +1,9 @@
 /*
- * rebalance.h - moves replicas in the background, for two reasons that share `rebalance_bandwidth`.
+ * rebalance.h - moves replicas and shards for convenience. These moves yield to repair and to clients.
  *
- * Spreading runs by itself: a replica that shares a zone or a host with another one goes to a domain that has none, and
- * one in the wrong storage class goes to the right one.
+ * A replica in the wrong storage class goes to the right one by itself.
  *
- * Balancing runs after dfs rebalance: blocks go from fuller data servers to emptier ones, until each has its share. A
+ * Balancing runs after dfs rebalance, or the replacement of a disk: blocks go from fuller data servers to emptier ones, until each has its share. A
  * server's share is the part of all blocks that its disk is of all disks, counting what others use there as not there.
  * A failure domain's share is capped at the replicas that placement may put there, and the others divide the excess.
  * A block is moved only if the source has more than its share without it, and the target no more than its share with
@@ -17,9 +16,6 @@
 #define DFS_CORE_META_COPIES_REBALANCE_H
 
 #include "core/meta/server/server.h"
-
-/* Spreading leaves this part of a disk free, so that it never causes the alarm SERVER_NEARLY_FULL. */
-#define META_HEADROOM_PART 8
 
 /* Moves under way. */
 #define META_MOVES_MAX 1024
@@ -49,14 +45,19 @@ struct meta_rebalance {
     uint64_t bandwidth_bytes_per_s; /* from which free_at follows */
     dfs_time_ns spread_at;          /* fair: without balancing, the next pass does not begin earlier */
     uint32_t openings;              /* meta_repair.openings when the last pass began: a further one ends that wait */
-    bool is_stuck;                  /* the last pass could move none of the misplaced blocks */
+    bool is_stuck;                  /* the last pass could move no block of the wrong class */
     uint64_t moved_blocks;          /* since this start of metadata */
     uint64_t moved_bytes;
 };
 
-/* An operator begins or ends it: journaled by the caller (META_RECORD_REBALANCE). What has begun is finished. */
-void meta_rebalance_begin(struct dfs_meta *meta);
+/* Begins or ends balancing, and journals that. Moves that have begun are finished. */
+void meta_rebalance_set(struct dfs_meta *meta, bool on);
 bool meta_rebalance_runs(const struct dfs_meta *meta);
+
+/* Counts a move or a conversion against rebalance_bandwidth. */
+void meta_rebalance_charge(struct dfs_meta *meta, uint64_t bytes);
+/* For estimates: that limit, or else the present speed. Never 0. */
+uint64_t meta_rebalance_rate(const struct dfs_meta *meta);
 
 /* Computes the shares. Returns how many bytes are still to be moved: those beyond the shares, and of moves under way. */
 uint64_t meta_rebalance_look(const struct dfs_meta *meta);

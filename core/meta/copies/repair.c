@@ -23,6 +23,7 @@ void meta_repair_init(struct meta_repair *repair, const struct meta_repair_polic
     repair->map = map;
     repair->ring = ring;
     repair->rooms = rooms;
+    repair->has_one_disk = true;
     meta_pool_init(&repair->queued, sizeof(struct meta_queued));
     dfs_list_init(&repair->all);
     dfs_list_init(&repair->free);
@@ -54,7 +55,7 @@ void meta_repair_close(struct meta_repair *repair)
 /* What a block has --------------------------------------------------------------------------------------- */
 
 struct view {
-    uint32_t live;    /* the same as `staying`, but 1 when only drained servers have a copy; 0: lost */
+    bool is_live;     /* a member has a copy, or what it can be made from */
     uint32_t staying; /* not lost, as far as is known, and on servers that are not drained */
     uint32_t doubted; /* of these, not to be relied on */
     uint32_t bad;     /* bad ones whose removal is not yet ordered */
@@ -63,7 +64,11 @@ struct view {
     uint32_t goal; /* wanted, and one more while the block is moved and its target has no copy */
     uint32_t running;
     bool is_disputed;
-    bool has_unique; /* the goal is then one more than `staying` at least */
+    bool has_unique;   /* the goal is then one more than `staying` at least */
+    bool is_irregular; /* of the whole block: it has all pieces, but they could be spread more widely */
+    bool is_part;      /* it is a shard */
+    bool is_busy;      /* a copy is under way; for a coded block, of one of its shards */
+    enum meta_urgency urgency;
 };
 
 static struct view view_of(const struct meta_repair *repair, meta_block_no number)
@@ -87,30 +92,46 @@ static struct view view_of(const struct meta_repair *repair, meta_block_no numbe
         }
         if ((rights & META_RIGHT_COUNTS) == 0)
             continue;
-        view.live = 1;
+        view.is_live = true;
         if ((rights & META_RIGHT_STAYS) == 0)
             continue;
         view.staying++;
         if ((copy->flags & META_COPY_DOUBTED) != 0)
             view.doubted++;
     }
-    if (view.staying > 0)
-        view.live = view.staying;
     const struct meta_stripe *stripe = meta_stripe_of(repair->map, number);
     const struct meta_move *move = meta_repair_move_of(repair, number);
 
-    if (stripe != NULL) /* its copies can also be made from the other form */
-        view.live = (uint32_t)dfs_max(view.live, stripe->live);
+    const meta_block_no whole = stripe != NULL ? stripe->block : number;
+    const bool is_converted =
+        stripe != NULL && (stripe->has_replicas || stripe->has_shards) && view.staying < view.wanted;
+
+    view.is_live |= stripe != NULL && stripe->can_be_made;
+    view.is_irregular = meta_census_is_irregular(repair, whole) && (stripe == NULL || stripe->goal == META_GOAL_NONE);
+    view.is_busy = view.running > 0;
+    for (uint32_t i = 0; i < DFS_SHARDS && view.is_irregular && number == whole && view.wanted == 0; i++)
+        view.is_busy |= (meta_repair_block(repair, stripe->shards[i])->mark & META_MARK_RUNNING) > 0;
     view.goal =
         view.wanted + (view.wanted > 0 && move != NULL && meta_repair_move_state(repair, move) == META_MOVE_COPIES);
     if (view.has_unique && view.goal <= view.staying)
         view.goal = view.staying + 1;
+    const bool is_moved = move != NULL && view.staying >= view.wanted && !view.has_unique;
+
+    view.urgency = is_converted || is_moved ? META_URGENCY_IDLE : meta_census_urgency(repair, whole);
+    view.is_part = number != whole;
     return view;
 }
 
 static bool is_missing(const struct view *view)
 {
     return view->goal > view->staying + view->running;
+}
+
+/* Irregular pieces are improved one at a time. The block itself waits for that, also if they are shards. */
+static bool wants_copy(const struct view *view)
+{
+    return view->is_live &&
+           (is_missing(view) || (view->is_irregular && !view->is_part && !view->is_busy && !view->is_disputed));
 }
 
 /* A copy that its server cannot read may still be good: it is removed only beside as many others as are wanted, none of them in doubt. */
@@ -149,7 +170,7 @@ static enum level level_of(const struct meta_margin *margin)
         return LEVEL_LOST;
     if (margin->missing == 0)
         return LEVEL_WHOLE;
-    return margin->fatal.servers <= 1 ? LEVEL_ONE : LEVEL_UNDER;
+    return margin->fatal.disks <= 1 ? LEVEL_ONE : LEVEL_UNDER;
 }
 
 /* Trouble ------------------------------------------------------------------------------------------------ */
@@ -185,116 +206,96 @@ static void trouble_end(struct meta_repair *repair, meta_block_no block)
     dfs_free(trouble);
 }
 
-static void park(struct meta_repair *repair, meta_block_no number, uint16_t node, enum meta_side side, uint32_t live,
-                 dfs_time_ns now)
+/* false: the server is free, so the block need not wait. */
+static bool park(struct meta_repair *repair, const struct meta_turn *turn, uint16_t node, enum meta_side side)
 {
-    meta_queue_leave(repair, number);
-    meta_queue_park(repair, number,
-                    (struct meta_park){.node = node, .side = (uint8_t)side, .level = (uint8_t)meta_queue_level(live)});
-    meta_repair_node_wake(repair, repair->nodes[node], now);
+    if (meta_turn_may_use(turn, node, side))
+        return false;
+    meta_queue_leave(repair, turn->number);
+    meta_queue_park(repair, turn->number,
+                    (struct meta_park){.node = node, .side = (uint8_t)side, .urgency = (uint8_t)turn->urgency});
+    meta_repair_node_wake(repair, repair->nodes[node], turn->now);
+    return true;
 }
 
 /* Look --------------------------------------------------------------------------------------------------- */
 
-static void evaluate_missing(struct meta_repair *repair, meta_block_no number, const struct view *view,
-                             enum meta_repair_cause cause, dfs_time_ns now)
+/* A block that wants a copy keeps its place if it is waiting already, unless it has become more urgent. */
+static void await_turn(struct meta_repair *repair, meta_block_no number, const struct view *view,
+                       enum meta_repair_cause cause, dfs_time_ns now)
 {
-    const struct meta_block *block = meta_repair_block(repair, number);
-    const enum meta_queue_name ready = meta_queue_ready(view->live);
-    const bool urgent = view->live == 1;
+    const uint8_t queue = meta_repair_block(repair, number)->queue;
+    const bool is_urgent = view->urgency == META_URGENCY_DISK;
+    const bool is_in_line = meta_queue_is_ready(queue) || queue == META_QUEUE_UNPLACED;
+    bool is_ready =
+        is_urgent || is_in_line || cause == META_REPAIR_NEWS || (cause == META_REPAIR_ABSENT && !is_missing(view));
 
-    switch ((enum meta_queue_name)block->queue) {
-    case META_QUEUE_GRACE:
-    case META_QUEUE_AWAY:
-        if (urgent)
-            meta_queue_move(repair, number, ready, 0);
-        return;
-    case META_QUEUE_PARKED:
-        if (meta_repair_queued(repair, number)->park.level != meta_queue_level(view->live))
-            meta_queue_move(repair, number, ready, 0);
-        return;
-    case META_QUEUE_BACKOFF_0:
-    case META_QUEUE_BACKOFF_1:
-    case META_QUEUE_BACKOFF_2:
-    case META_QUEUE_BACKOFF_3:
-    case META_QUEUE_BACKOFF_4:
-    case META_QUEUE_BACKOFF_5:
-        if (cause == META_REPAIR_LOSS)
-            meta_queue_move(repair, number, ready, 0);
-        return;
-    case META_QUEUE_READY_1:
-    case META_QUEUE_READY_2:
-    case META_QUEUE_READY_3:
-    case META_QUEUE_READY_4:
-    case META_QUEUE_READY_5:
-    case META_QUEUE_READY_6:
-    case META_QUEUE_READY_7:
-    case META_QUEUE_READY_8:
-    case META_QUEUE_UNPLACED: /* a server that held a bad copy may be a target now */
-        meta_queue_move(repair, number, ready, 0);
-        return;
-    case META_QUEUE_NONE:
-    case META_QUEUE_LOST:
-    case META_QUEUE_RUNNING:
-    case META_QUEUE_CLEAR:
-    case META_QUEUE_EXCESS:
-    case META_QUEUE_MOVED:
-    case META_QUEUE_DISPUTED:
-    case META_QUEUE_TRIMMING:
-        if (urgent || cause == META_REPAIR_NEWS)
-            meta_queue_move(repair, number, ready, 0);
-        else if (cause == META_REPAIR_ABSENT && repair->away_until > now)
-            meta_queue_move(repair, number, META_QUEUE_AWAY, 0);
-        else if (repair->policy.grace_ns > 0)
-            meta_queue_move(repair, number, META_QUEUE_GRACE, now + repair->policy.grace_ns);
-        else
-            meta_queue_move(repair, number, ready, 0);
-        return;
-    case META_QUEUE_COUNT:
-        break;
+    if (queue == META_QUEUE_GRACE || queue == META_QUEUE_AWAY) {
+        is_ready = is_urgent;
+    } else if (queue == META_QUEUE_PARKED) {
+        is_ready = meta_repair_queued(repair, number)->park.urgency != view->urgency;
+    } else if (meta_queue_is_timed(queue)) {
+        is_ready = cause == META_REPAIR_LOSS;
+    } else if (!is_ready && cause == META_REPAIR_ABSENT && repair->away_until > now) {
+        meta_queue_move(repair, number, META_QUEUE_AWAY, 0);
+    } else if (!is_ready && repair->policy.grace_ns > 0) {
+        meta_queue_move(repair, number, META_QUEUE_GRACE, now + repair->policy.grace_ns);
+    } else {
+        is_ready = true;
     }
-    dfs_unreachable("unknown repair queue");
+    if (is_ready)
+        meta_queue_move(repair, number, meta_queue_ready(view->urgency), 0);
 }
 
-static bool has_surplus(const struct meta_repair *repair, meta_block_no number, const struct view *view)
+/* Puts a block that lacks no copy where its copies are removed. false: all of them stay. */
+static bool await_removal(struct meta_repair *repair, meta_block_no number, const struct view *view, dfs_time_ns now)
 {
-    return view->staying - view->doubted > view->wanted &&
-           !(meta_block_is_shard(repair->map, number) && meta_shard_needs_duplicate(repair, number));
+    const uint8_t queue = meta_repair_block(repair, number)->queue;
+    const bool has_more = view->staying - view->doubted > view->wanted;
+
+    if (view->bad > (may_clear_unread(view) ? 0 : view->unread)) {
+        meta_queue_move(repair, number, META_QUEUE_CLEAR, 0);
+    } else if (view->is_disputed) {
+        meta_queue_move(repair, number, META_QUEUE_DISPUTED, 0);
+    } else if (view->staying < 2 || !(has_more || view->is_irregular) || !meta_repair_has_surplus(repair, number)) {
+        return false;
+    } else if (queue == META_QUEUE_TRIMMING || queue == META_QUEUE_MOVED) {
+        return true;
+    } else if (queue == META_QUEUE_RUNNING || queue == META_QUEUE_CROWDED) {
+        meta_queue_move(repair, number, META_QUEUE_MOVED, 0); /* trim_ns is for servers that come and go */
+    } else {
+        meta_queue_move(repair, number, META_QUEUE_EXCESS, now + repair->policy.trim_ns);
+    }
+    return true;
 }
 
 /* Puts a block or a shard into the queue in which it belongs. */
 static void enqueue(struct meta_repair *repair, meta_block_no number, enum meta_repair_cause cause, dfs_time_ns now)
 {
-    const struct meta_block *block = meta_repair_block(repair, number);
     struct view view = view_of(repair, number);
+    const uint32_t useful = (uint32_t)dfs_max(view.goal, view.is_irregular ? view.staying + 1 : 0);
 
     /* A copy that came back makes one under way needless; the target's copy will be found too many if it
      * still arrives. */
-    while (view.running > 0 && view.staying + view.running > view.goal) {
+    while (view.running > 0 && view.staying + view.running > useful) {
         meta_copying_end(repair, meta_copying_newest(repair, number), DFS_ABORTED, now);
-        view.running--;
+        view = view_of(repair, number);
     }
-    if (view.wanted == 0 || (view.live == 0 && meta_block_is_shard(repair->map, number))) {
-        trouble_end(repair, number);
-        meta_queue_move(repair, number, META_QUEUE_NONE, 0);
-    } else if (view.live == 0) {
+    const bool is_maintained = view.wanted > 0 && view.is_live;
+
+    if (view.wanted > 0 && !view.is_live && !view.is_part) {
         meta_queue_move(repair, number, META_QUEUE_LOST, 0);
-    } else if (is_missing(&view)) {
-        evaluate_missing(repair, number, &view, cause, now);
-    } else if (view.running > 0) {
+    } else if (is_maintained && is_missing(&view)) {
+        await_turn(repair, number, &view, cause, now);
+    } else if (view.is_busy) {
         meta_queue_move(repair, number, META_QUEUE_RUNNING, 0);
+    } else if (is_maintained && await_removal(repair, number, &view, now)) {
+        trouble_end(repair, number);
+    } else if (wants_copy(&view)) {
+        await_turn(repair, number, &view, cause, now);
     } else {
         trouble_end(repair, number);
-        if (view.bad > (may_clear_unread(&view) ? 0 : view.unread))
-            meta_queue_move(repair, number, META_QUEUE_CLEAR, 0);
-        else if (view.is_disputed)
-            meta_queue_move(repair, number, META_QUEUE_DISPUTED, 0);
-        else if (!has_surplus(repair, number, &view))
-            meta_queue_move(repair, number, META_QUEUE_NONE, 0);
-        else if (block->queue == META_QUEUE_RUNNING && meta_repair_move_of(repair, number) != NULL)
-            meta_queue_move(repair, number, META_QUEUE_MOVED, 0); /* trim_ns is for servers that come and go */
-        else if (block->queue != META_QUEUE_TRIMMING && block->queue != META_QUEUE_MOVED)
-            meta_queue_move(repair, number, META_QUEUE_EXCESS, now + repair->policy.trim_ns);
+        meta_queue_move(repair, number, META_QUEUE_NONE, 0);
     }
 }
 
@@ -314,12 +315,10 @@ void meta_repair_evaluate(struct meta_repair *repair, meta_block_no number, enum
 
     set_level(repair, block, level_of(&margin));
     meta_census_count(repair, number, &margin);
-    enqueue(repair, number, cause, now);
-    if (stripe == NULL)
-        return;
-    for (uint32_t i = 0; i < DFS_SHARDS; i++)
+    for (uint32_t i = 0; i < DFS_SHARDS && stripe != NULL; i++)
         enqueue(repair, stripe->shards[i], cause, now);
-    if (stripe->goal == META_GOAL_NONE && block->copies_count > 0)
+    enqueue(repair, number, cause, now);
+    if (stripe != NULL && stripe->goal == META_GOAL_NONE && block->copies_count > 0)
         repair->has_leftovers = repair->stirred = true;
 }
 
@@ -367,15 +366,16 @@ void meta_repair_rights(struct meta_repair *repair, uint16_t index, uint8_t righ
 
     meta_room_rights_set(repair->rooms, index, rights);
     if ((changed & META_RIGHT_STAYS) != 0)
-        meta_repair_domains_changed(repair);
+        meta_census_servers_changed(repair);
     for (enum meta_side side = 0; side < META_SIDES; side++) {
         if ((rights & meta_side_right(side)) == 0)
             end_side(repair, node, side, now);
     }
-    if ((gained & (META_RIGHT_SOURCE | META_RIGHT_TARGET | META_RIGHT_STAYS)) != 0) {
-        repair->unplaced_left = repair->queues[META_QUEUE_UNPLACED].count;
+    if ((gained & (META_RIGHT_SOURCE | META_RIGHT_TARGET | META_RIGHT_STAYS)) != 0)
         repair->openings++;
-    }
+    /* After a loss too, since spare pieces yield only while a member is absent. */
+    if (gained != 0 || (changed & META_RIGHT_TARGET) != 0)
+        meta_round_begin(repair);
     meta_repair_node_wake(repair, node, now);
 }
 
@@ -397,69 +397,96 @@ void meta_repair_away(struct meta_repair *repair, dfs_time_ns until)
     repair->away_until = until;
 }
 
-/* `busy` is META_NODE_NONE if there is no source at all. */
-static void await_source(struct meta_repair *repair, meta_block_no number, uint16_t busy, uint32_t live,
-                         dfs_time_ns now)
+/* The block rests. true: a bad copy is to be removed, because its server has no room for the replacement beside it.
+ * That takes no good copy away. */
+static bool rest(struct meta_repair *repair, meta_block_no number, const struct view *view,
+                 struct meta_repair_action *ret_action)
 {
-    if (busy != META_NODE_NONE)
-        park(repair, number, busy, META_SOURCE, live, now);
-    else
-        meta_queue_move(repair, number, META_QUEUE_UNPLACED, 0);
+    const meta_copy_no bad =
+        repair->held ? 0 : meta_repair_bad_copy(repair, number, META_RIGHT_SOURCE | META_RIGHT_TARGET, false);
+
+    meta_queue_move(repair, number, view->staying < view->wanted ? META_QUEUE_UNPLACED : META_QUEUE_CROWDED, 0);
+    *ret_action = (struct meta_repair_action){.verb = META_REPAIR_CLEAR, .block = number, .copy = bad};
+    return bad != 0;
+}
+
+/* `*ret_is_computed`: it is made from the block's other copies, since it has none to send, or sending has failed. */
+static uint16_t source_of(const struct meta_turn *turn, meta_block_no made, uint16_t target, bool *ret_is_computed)
+{
+    const struct meta_trouble *trouble = turn->trouble;
+    const uint16_t source = meta_repair_choose_source(turn, made);
+    const bool has_failed = trouble != NULL && trouble->attempts % 2 == 1 && trouble->avoid[META_SOURCE] == source;
+    uint16_t maker = META_NODE_NONE;
+
+    if (meta_stripe_of(turn->repair->map, made) != NULL && (source == META_NODE_NONE || has_failed))
+        maker = meta_repair_choose_maker(turn, made, target);
+    *ret_is_computed = maker != META_NODE_NONE;
+    return *ret_is_computed ? maker : source;
+}
+
+/* A block is first in line by its risk, and goes to the back if it turns out that only a spare copy is permitted. */
+static enum meta_urgency urgency_of_turn(const struct meta_repair *repair, meta_block_no number)
+{
+    const uint8_t queue = meta_repair_block(repair, number)->queue;
+
+    if (queue == META_QUEUE_PARKED)
+        return (enum meta_urgency)meta_repair_queued(repair, number)->park.urgency;
+    return (enum meta_urgency)(queue - META_QUEUE_READY_DISK);
 }
 
 /* One block whose turn it is: true with an action, or it was moved to where it has to wait. */
 static bool attempt(struct meta_repair *repair, meta_block_no number, dfs_time_ns now,
                     struct meta_repair_action *ret_action)
 {
-    const struct meta_trouble *trouble = trouble_of(repair, number);
     const struct view view = view_of(repair, number);
-    uint16_t wait;
+    const struct meta_turn turn = {.repair = repair,
+                                   .number = number,
+                                   .trouble = trouble_of(repair, number),
+                                   .urgency = urgency_of_turn(repair, number),
+                                   .lacks_copy = is_missing(&view),
+                                   .now = now};
+    bool is_computed;
 
-    if (view.live == 0 || !is_missing(&view)) {
+    if (!wants_copy(&view)) {
         meta_repair_evaluate(repair, number, META_REPAIR_NEWS, now);
         return false;
     }
-    const bool has_stripe = meta_stripe_of(repair->map, number) != NULL;
-    uint16_t source = meta_repair_choose_source(repair, number, trouble, now, &wait);
-    const bool has_failed = trouble != NULL && trouble->attempts % 2 == 1 && trouble->avoid[META_SOURCE] == source;
-    const bool is_computed = has_stripe && (source == META_NODE_NONE ? wait == META_NODE_NONE : has_failed);
+    if (turn.lacks_copy) { /* the search for a target costs more, so it comes after the wait for a source */
+        const uint16_t source = source_of(&turn, number, META_NODE_NONE, &is_computed);
 
-    if (source == META_NODE_NONE && !is_computed) {
-        await_source(repair, number, wait, view.live, now);
+        if (source == META_NODE_NONE)
+            meta_queue_move(repair, number, META_QUEUE_UNPLACED, 0);
+        if (source == META_NODE_NONE || park(repair, &turn, source, META_SOURCE))
+            return false;
+    }
+    const struct meta_target target = meta_repair_choose_target(&turn);
+
+    if (target.node == META_NODE_NONE)
+        return rest(repair, number, &view, ret_action);
+    if (target.use == META_USE_SPARE && turn.urgency < META_URGENCY_SPARE) {
+        meta_queue_move(repair, number, META_QUEUE_READY_SPARE, 0);
         return false;
     }
-    const uint16_t target = meta_repair_choose_target(repair, number, trouble, now, &wait);
+    const uint16_t source = source_of(&turn, target.made, target.node, &is_computed);
 
-    if (target == META_NODE_NONE && wait != META_NODE_NONE) {
-        park(repair, number, wait, META_TARGET, view.live, now);
-        return false;
-    }
-    if (target == META_NODE_NONE) {
-        meta_queue_move(repair, number, META_QUEUE_UNPLACED, 0);
-        /* The server has no room for the bad copy and its replacement beside each other. Removing a copy that does not verify takes no good one away. */
-        const meta_copy_no bad =
-            repair->held ? 0 : meta_repair_bad_copy(repair, number, META_RIGHT_SOURCE | META_RIGHT_TARGET, false);
-
-        *ret_action = (struct meta_repair_action){.verb = META_REPAIR_CLEAR, .block = number, .copy = bad};
-        return bad != 0;
-    }
-    const uint16_t maker =
-        is_computed ? meta_repair_choose_maker(repair, number, trouble, target, now, &wait) : META_NODE_NONE;
-
-    source = maker != META_NODE_NONE ? maker : source;
     if (source == META_NODE_NONE) {
-        await_source(repair, number, wait, view.live, now);
+        (void)rest(repair, number, &view, ret_action);
         return false;
     }
+    if (park(repair, &turn, target.node, META_TARGET) || park(repair, &turn, source, META_SOURCE))
+        return false;
     DFS_ASSERT((meta_room_rights(repair->rooms, source) & META_RIGHT_SOURCE) != 0);
-    struct meta_copying *copying = meta_copying_begin(repair, number, source, target, now);
+    struct meta_copying *copying =
+        meta_copying_begin(repair, target.made, source, target.node, turn.urgency == META_URGENCY_IDLE, now);
 
-    copying->is_computed = maker != META_NODE_NONE;
-    *ret_action = (struct meta_repair_action){.verb = META_REPAIR_COPY, .block = number, .copying = copying};
-    if (view.goal == view.staying + view.running + 1)
+    copying->is_computed = is_computed;
+    *ret_action = (struct meta_repair_action){.verb = META_REPAIR_COPY, .block = target.made, .copying = copying};
+    if (view.goal > view.staying + view.running + 1) {
+        meta_queue_move(repair, number, meta_queue_ready(view.urgency), 0);
+    } else {
         meta_queue_move(repair, number, META_QUEUE_RUNNING, 0);
-    else
-        meta_queue_move(repair, number, meta_queue_ready(view.live), 0);
+        meta_queue_move(repair, target.made, META_QUEUE_RUNNING, 0);
+    }
     return true;
 }
 
@@ -473,39 +500,34 @@ static bool has_looks(uint32_t *looks)
     return true;
 }
 
-/* After a change of membership: those without a place go in line again, each once a round. */
-static void unplaced_round(struct meta_repair *repair, uint32_t *looks)
-{
-    while (repair->unplaced_left > 0 && has_looks(looks)) {
-        const meta_block_no number = repair->queues[META_QUEUE_UNPLACED].first;
-
-        DFS_ASSERT(number != 0);
-        const struct view view = view_of(repair, number);
-        const uint32_t left = repair->unplaced_left - 1;
-
-        meta_queue_move(repair, number, meta_queue_ready(view.live == 0 ? 1 : view.live), 0);
-        repair->unplaced_left = left;
-    }
-}
-
-/* The block whose turn it is: by live copies; among equals first those that have waited for a server that is free now. */
+/* The block whose turn it is: by urgency; among equals first those that have waited for a server that is free now. */
 static meta_block_no next_block(struct meta_repair *repair, dfs_time_ns now)
 {
-    const enum meta_queue_name last = repair->held ? META_QUEUE_READY_1 : META_QUEUE_READY_8;
+    const enum meta_urgency end = repair->held ? META_URGENCY_DISK + 1 : META_URGENCIES;
+    enum meta_urgency waiting = META_URGENCIES;
     struct dfs_list *link;
-    uint32_t level = META_PARK_LEVELS;
     meta_block_no waiter = 0;
 
     while (waiter == 0 && (link = dfs_list_first(&repair->wakes)) != NULL)
-        waiter = meta_repair_node_waiter(repair, dfs_container_of(link, struct meta_repair_node, wake), now, &level);
-    for (uint32_t queue = META_QUEUE_READY_1; queue <= (uint32_t)last; queue++) {
-        if (repair->queues[queue].count == 0)
-            continue;
-        if (waiter != 0 && level <= meta_queue_level(queue - META_QUEUE_READY_1 + 1))
-            return waiter;
-        return repair->queues[queue].first;
+        waiter = meta_repair_node_waiter(repair, dfs_container_of(link, struct meta_repair_node, wake), now, &waiting);
+    for (enum meta_urgency urgency = 0; urgency < end && urgency < waiting; urgency++) {
+        if (repair->queues[meta_queue_ready(urgency)].count > 0)
+            return repair->queues[meta_queue_ready(urgency)].first;
     }
     return waiter;
+}
+
+/* The block has waited, and the rights of its servers may have changed since its last evaluation. */
+static void put_in_line(struct meta_repair *repair, meta_block_no number, dfs_time_ns now)
+{
+    const struct view view = view_of(repair, number);
+
+    if (!wants_copy(&view)) {
+        meta_queue_move(repair, number, META_QUEUE_NONE, 0);
+        meta_repair_evaluate(repair, number, META_REPAIR_NEWS, now);
+    } else if (is_missing(&view) || view.wanted == 0 || !await_removal(repair, number, &view, now)) {
+        meta_queue_move(repair, number, meta_queue_ready(view.urgency), 0);
+    }
 }
 
 static bool next_clear(struct meta_repair *repair, struct meta_repair_action *ret_action)
@@ -524,7 +546,13 @@ static bool next_clear(struct meta_repair *repair, struct meta_repair_action *re
 bool meta_repair_next(struct meta_repair *repair, dfs_time_ns now, uint32_t *looks,
                       struct meta_repair_action *ret_action)
 {
-    unplaced_round(repair, looks);
+    for (meta_block_no number; *looks > 0 && (number = meta_round_next(repair)) != 0; --*looks) {
+        if (meta_repair_block(repair, number)->queue == META_QUEUE_CROWDED &&
+            meta_stripe_of(repair->map, number) != NULL)
+            meta_repair_evaluate(repair, number, META_REPAIR_NEWS, now); /* a duplicate of a shard may have to yield */
+        else
+            put_in_line(repair, number, now);
+    }
     while (!repair->held && repair->queues[META_QUEUE_CLEAR].count > 0 && has_looks(looks)) {
         if (next_clear(repair, ret_action))
             return true;
@@ -554,16 +582,17 @@ void meta_repair_finish(struct meta_repair *repair, const struct meta_copying *e
 
     if (sent != 0 && meta_blockmap_copy(repair->map, sent)->drained == META_DRAINED_UNIQUE)
         meta_blockmap_copy(repair->map, sent)->drained = META_DRAINED_COMPARED;
-    const struct meta_block *block = meta_repair_block(repair, number);
-    const struct view view = view_of(repair, number);
-
-    if (status != DFS_OK)
-        repair->failures++;
-    if (status == DFS_OK || view.live == 0 || !is_missing(&view)) {
-        meta_repair_evaluate(repair, number, META_REPAIR_NEWS, now);
+    meta_repair_evaluate(repair, number, META_REPAIR_NEWS, now);
+    if (status == DFS_OK)
         return;
-    }
-    struct meta_trouble *trouble = trouble_need(repair, number);
+    const struct view made = view_of(repair, number);
+    const meta_block_no waiting = is_missing(&made) ? number : meta_block_whole(repair->map, number);
+    const uint8_t queue = meta_repair_block(repair, waiting)->queue;
+
+    repair->failures++;
+    if (!meta_queue_is_ready(queue) && queue != META_QUEUE_PARKED && !meta_queue_is_timed(queue))
+        return;
+    struct meta_trouble *trouble = trouble_need(repair, waiting);
     /* The data server was busy, not broken: do not count a failure, and wait only the first back-off. */
     const bool busy = status == DFS_UNAVAILABLE;
     const uint32_t attempts = busy ? 0 : trouble->attempts;
@@ -572,26 +601,12 @@ void meta_repair_finish(struct meta_repair *repair, const struct meta_copying *e
     trouble->attempts += !busy;
     trouble->avoid[META_SOURCE] = source;
     trouble->avoid[META_TARGET] = target;
-    if (block->queue == META_QUEUE_RUNNING || meta_queue_is_ready(block->queue) || block->queue == META_QUEUE_PARKED ||
-        block->queue == META_QUEUE_UNPLACED)
-        meta_queue_move(repair, number, (enum meta_queue_name)(META_QUEUE_BACKOFF_0 + step),
+    if (!meta_queue_is_timed(queue))
+        meta_queue_move(repair, waiting, (enum meta_queue_name)(META_QUEUE_BACKOFF_0 + step),
                         now + (repair->policy.backoff_ns << step));
 }
 
 /* Time --------------------------------------------------------------------------------------------------- */
-
-static void put_in_line(struct meta_repair *repair, meta_block_no number, dfs_time_ns now)
-{
-    const struct view view = view_of(repair, number);
-
-    if (view.live == 0 || !is_missing(&view)) {
-        /* The rights of its servers have changed, and the scan that evaluates the block is under way. */
-        meta_queue_move(repair, number, META_QUEUE_NONE, 0);
-        meta_repair_evaluate(repair, number, META_REPAIR_NEWS, now);
-    } else {
-        meta_queue_move(repair, number, meta_queue_ready(view.live), 0);
-    }
-}
 
 void meta_repair_tick(struct meta_repair *repair, dfs_time_ns now)
 {
@@ -613,11 +628,7 @@ void meta_repair_tick(struct meta_repair *repair, dfs_time_ns now)
             left--;
         }
     }
-    if (repair->unplaced_again && now >= repair->unplaced_at) {
-        repair->unplaced_again = false;
-        repair->unplaced_at = now + repair->policy.backoff_ns;
-        repair->unplaced_left = repair->queues[META_QUEUE_UNPLACED].count;
-    }
+    meta_round_tick(repair, now);
 }
 
 dfs_time_ns meta_repair_deadline(const struct meta_repair *repair)
@@ -626,8 +637,8 @@ dfs_time_ns meta_repair_deadline(const struct meta_repair *repair)
 
     for (uint32_t queue = META_QUEUE_GRACE; queue <= META_QUEUE_BACKOFF_5 && repair->queued.count > 0; queue++)
         next = dfs_time_min(next, meta_queue_due(repair, queue));
-    if (repair->unplaced_again)
-        next = dfs_time_min(next, repair->unplaced_at);
+    if (repair->round.is_wanted)
+        next = dfs_time_min(next, repair->round.at);
     return next;
 }
 
@@ -676,7 +687,7 @@ bool meta_repair_is_sound(const struct meta_repair *repair)
 
         for (enum meta_side side = 0; node != NULL && side < META_SIDES; side++) {
             sides[side] += node->sides[side].running;
-            for (uint32_t level = 0; level < META_PARK_LEVELS; level++) {
+            for (uint32_t level = 0; level < META_URGENCIES; level++) {
                 in_queues += node->sides[side].parked[level].count;
                 if (!meta_queue_is_sound(repair, &node->sides[side].parked[level], META_QUEUE_PARKED))
                     return false;
@@ -697,6 +708,5 @@ bool meta_repair_is_sound(const struct meta_repair *repair)
     return queued == in_queues && queued == repair->queued.count && running == repair->running &&
            sides[META_SOURCE] == running && sides[META_TARGET] == running && repair->lost == levels[LEVEL_LOST] &&
            repair->one_copy == levels[LEVEL_ONE] &&
-           repair->under == levels[LEVEL_UNDER] + levels[LEVEL_ONE] + levels[LEVEL_LOST] &&
-           repair->unplaced_left <= repair->queues[META_QUEUE_UNPLACED].count;
+           repair->under == levels[LEVEL_UNDER] + levels[LEVEL_ONE] + levels[LEVEL_LOST];
 }

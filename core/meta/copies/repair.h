@@ -5,14 +5,15 @@
  * they ended. No env, no clock: `now` is fair time.
  *
  *   evaluate  something about a block has changed: it enters, changes or leaves a queue. O(its copies).
- *   next      the next action. Blocks wait in queues by the number of live copies, those with one copy first of all, even in safe mode. A block that has no
- *             free source or target is parked at that server, and comes back when the server has room. One that has no target at all waits for a change of
- *             membership. So no block ever holds up another, and no queue is searched.
+ *   next      the next action, by the policy of risk.h. Blocks wait in queues by their urgency. A block that has no
+ *             free source or target is parked at that server, and comes back when the server has room. One that has no
+ *             target at all rests until the membership changes, or a disk has the space that it lacked. So no block
+ *             ever holds up another, and no queue is searched.
  *   finish    a copy ended. Every copy has a deadline, and ends early with its source, its target or its
  *             block, so that no counter leaks.
  *
  * A block that is in a queue has a record with its links; most blocks are in none and need none. The fields queue, queued and mark of a block belong to repair
- * (repair.c repair_queues.c repair_choice.c).
+ *.
  */
 #ifndef DFS_CORE_META_COPIES_REPAIR_H
 #define DFS_CORE_META_COPIES_REPAIR_H
@@ -39,18 +40,27 @@
 /* Copies of one block that are considered. More than this is a fault somewhere else; the rest is left alone. */
 #define META_COPIES_EXAMINED_MAX 32
 
-/* Queues: X(name, words for people). READY_n: n live copies. */
+/* Whose turn it is. Only the first goes on in safe mode, and does not wait for repair_grace. */
+enum meta_urgency {
+    META_URGENCY_DISK,  /* the loss of one disk would destroy the block */
+    META_URGENCY_HOST,  /* that of one host or zone */
+    META_URGENCY_DISKS, /* that of two disks */
+    META_URGENCY_OTHER,
+    META_URGENCY_SPARE, /* only a spare copy is permitted */
+    META_URGENCY_IDLE,  /* a move or a conversion, which yields to clients */
+    META_URGENCIES
+};
+
+/* Queues: X(name, words for people). There is one READY queue for each urgency. */
 #define META_QUEUE_MAP(X) \
     X(NONE, "whole") \
     X(LOST, "no live replica: waiting for a data server to return") \
-    X(READY_1, "queued for repair with top priority: one live replica") \
-    X(READY_2, "queued for repair: two live replicas") \
-    X(READY_3, "queued for repair: three live replicas") \
-    X(READY_4, "queued for repair: four live replicas") \
-    X(READY_5, "queued for repair: five live replicas") \
-    X(READY_6, "queued for repair: six live replicas") \
-    X(READY_7, "queued for repair: seven live replicas") \
-    X(READY_8, "queued for repair: eight or more live replicas") \
+    X(READY_DISK, "queued for repair with top priority: the loss of one disk would destroy it") \
+    X(READY_HOST, "queued for repair: the loss of one host or zone would destroy it") \
+    X(READY_DISKS, "queued for repair: the loss of two disks would destroy it") \
+    X(READY_OTHER, "queued for repair") \
+    X(READY_SPARE, "queued for a spare copy, after all other repairs") \
+    X(READY_IDLE, "queued to be moved or converted when the disks are idle") \
     X(GRACE, "repair delayed (repair_grace): the failed data server may return") \
     X(AWAY, "repair delayed: a data server was shut down cleanly and may return") \
     X(BACKOFF_0, "repair failed: retrying soon") \
@@ -62,6 +72,7 @@
     X(UNPLACED, "no data server can accept a replica: add one, or free some space") \
     X(PARKED, "repair is waiting for a data server that is busy with other transfers") \
     X(RUNNING, "being replicated") \
+    X(CROWDED, "misplaced: some replicas share a disk, host or zone, and no better place is available") \
     X(CLEAR, "fully replicated: a corrupt replica will be removed") \
     X(EXCESS, "over-replicated") \
     X(MOVED, "moved to another data server: the old replica will be removed next") \
@@ -75,6 +86,12 @@ enum meta_queue_name {
         META_QUEUE_COUNT
 };
 const char *meta_queue_words(enum meta_queue_name queue);
+
+/* Whether such a block has all its copies, and repair has nothing to do for it now. */
+static inline bool meta_queue_is_at_rest(uint8_t queue)
+{
+    return queue == META_QUEUE_NONE || queue == META_QUEUE_CROWDED;
+}
 
 struct meta_repair_policy {
     dfs_duration_ns grace_ns;
@@ -91,13 +108,11 @@ struct meta_repair_policy {
 /* What a block waits for at a busy data server, or what a copy uses of it. */
 enum meta_side { META_SOURCE, META_TARGET, META_SIDES };
 
-#define META_PARK_LEVELS 3 /* one, two, more live copies */
-
 /* Where a parked block waits. */
 struct meta_park {
     uint16_t node;
     uint8_t side; /* enum meta_side */
-    uint8_t level;
+    uint8_t urgency;
 };
 
 /* What is known of a block while it is in a queue. */
@@ -125,14 +140,18 @@ struct meta_repair_side {
     uint32_t small;         /* those of them that are small */
     dfs_time_ns free_at;    /* by the bandwidth */
     struct dfs_list copies; /* struct meta_copying_end.of_node */
-    struct meta_queue parked[META_PARK_LEVELS];
+    struct meta_queue parked[META_URGENCIES];
 };
+
+#define META_ACTIVITY_FULL 256
 
 struct meta_repair_node {
     bool has_packs;
     uint16_t index;
-    uint32_t flaps; /* its recent evictions; after several, its replicas are the first to be trimmed */
-    uint32_t vital; /* blocks for which it is meta_margin.vital */
+    uint32_t flaps;      /* its recent evictions; after several, its replicas are the first to be trimmed */
+    uint32_t vital;      /* blocks for which it is meta_margin.vital */
+    uint32_t activity;   /* of META_ACTIVITY_FULL: how often its recent heartbeats found it serving clients */
+    dfs_time_ns idle_at; /* by that, its next idle copy may begin */
     struct meta_repair_side sides[META_SIDES];
     struct dfs_list wake;
     struct dfs_heap_item timer;
@@ -150,6 +169,7 @@ struct meta_copying {
     meta_block_no block; /* 0: free */
     uint32_t length_bytes;
     bool is_small;
+    bool is_idle;
     bool is_computed; /* the source makes it from another form of the block */
     struct meta_copying_end source;
     struct meta_copying_end target;
@@ -173,7 +193,7 @@ enum meta_move_state {
     META_MOVE_ENDED   /* the source has none any more, or its removal is ordered */
 };
 
-/* The three digits of a block's kind say how many live replicas it has, in how many zones and on how many hosts. */
+/* The three digits of a block's kind say on how many disks, zones and hosts it has replicas. */
 #define META_KINDS 1000
 
 /* UNKNOWN: no survey has seen the block yet (labels.h), so it stays in the class that it is in. */
@@ -183,6 +203,7 @@ enum meta_class { META_CLASS_UNKNOWN, META_CLASS_STANDARD, META_CLASS_FAST };
 struct meta_counted {
     uint32_t kind : 10;  /* 0: it has no replica that stays */
     uint32_t vital : 13; /* the server's index plus one; 0: none */
+    uint32_t is_irregular : 1;
     uint32_t is_degraded : 1;
     uint32_t is_unreadable : 1;
     uint32_t is_unstored : 1;
@@ -196,13 +217,22 @@ struct meta_census {
     uint32_t counted_room;
     uint64_t blocks[META_KINDS]; /* of each kind */
     struct dfs_domains domains;  /* of the servers whose replicas stay */
-    uint32_t servers;            /* how many these are */
-    uint64_t misplaced;          /* blocks whose replicas could be in more of these domains */
+    uint32_t disks;
+    uint64_t misplaced; /* blocks whose replicas could be in more of these domains */
     uint64_t misclassed;
     uint32_t class_room[2]; /* the replicas of a block that standard and fast servers can hold, spread over the hosts */
     uint64_t degraded;      /* blocks that are not lost, but have unavailable replicas */
     uint64_t unreadable;    /* of these, those that only stopped or unfit servers have */
     uint64_t unstored;      /* blocks that are lost, or have only replicas with read errors */
+};
+
+enum meta_level { META_DISKS, META_ZONES, META_HOSTS, META_LEVELS };
+
+/* Blocks without a target rest in UNPLACED and CROWDED. In a round, each of them goes in line once more. */
+struct meta_round {
+    uint32_t left[2];
+    bool is_wanted;
+    dfs_time_ns at; /* it does not begin earlier, unless the servers have changed */
 };
 
 struct meta_trouble;
@@ -216,10 +246,10 @@ struct meta_repair {
     uint32_t nodes_room;
     struct meta_pool queued; /* struct meta_queued, by meta_block.queued */
     struct meta_queue queues[META_QUEUE_COUNT];
-    uint32_t unplaced_left; /* of UNPLACED, to be tried again in this round */
-    uint32_t openings;      /* how often a server has become a source or a target */
-    bool unplaced_again;    /* room came back: a round when unplaced_at has come */
-    dfs_time_ns unplaced_at;
+    struct meta_round round;
+    uint32_t openings;             /* how often a server has become a source or a target */
+    uint32_t members[META_LEVELS]; /* the domains of the members (risk.h); more than a block can use count as so many */
+    bool has_one_disk;
     bool settled;           /* start-up safe mode is over: missing copies are missing */
     bool held;              /* safe mode: only blocks with one copy, and one copy at a time for each server */
     dfs_time_ns away_until; /* maintenance of a server that metadata has not met since its start; 0: none */
@@ -262,13 +292,13 @@ void meta_repair_init(struct meta_repair *repair, const struct meta_repair_polic
                       const struct dfs_keyring *ring, struct meta_rooms *rooms);
 void meta_repair_close(struct meta_repair *repair);
 
-/* What a data server may be used for, or its free bytes beyond the reserve: noted in the rooms, with what follows for copies and queues. What it may no longer
+/* What a data server may be used for, or its space: noted in the rooms, with what follows for copies and queues. What it may no longer
  * do ends: copies from it without SOURCE, copies to it without TARGET. Blocks are not evaluated: the caller scans them when COUNTS or STAYS changed. */
 void meta_repair_rights(struct meta_repair *repair, uint16_t index, uint8_t rights, dfs_time_ns now);
 void meta_repair_fitness(struct meta_repair *repair, uint16_t index, enum meta_verdict fitness, dfs_time_ns now);
-void meta_repair_room(struct meta_repair *repair, uint16_t index, uint64_t room_bytes, dfs_time_ns now);
-void meta_repair_reserve(struct meta_repair *repair, uint16_t index, uint64_t bytes, uint64_t free_bytes,
-                         dfs_time_ns now);
+void meta_repair_room(struct meta_repair *repair, uint16_t index, struct meta_room_report space, dfs_time_ns now);
+/* A heartbeat has reported so many block operations in progress. */
+void meta_repair_activity(struct meta_repair *repair, uint16_t index, uint32_t operations);
 void meta_repair_flaps(struct meta_repair *repair, uint16_t index, uint32_t flaps);
 /* Ends all copies from a server: its control connection broke, so orders and answers may be lost. */
 void meta_repair_end_from(struct meta_repair *repair, uint16_t index, dfs_time_ns now);
@@ -333,8 +363,12 @@ dfs_time_ns meta_repair_deadline(const struct meta_repair *repair);
 
 /* Failure domains ---------------------------------------------------------------------------------------- */
 
-/* The ring has other domains for a data server. Blocks are not evaluated: the caller scans them. O(data servers). */
-void meta_repair_domains_changed(struct meta_repair *repair);
+/* The members or their domains have changed. true: so have the limits of risk.h, and the caller has all blocks
+ * evaluated. O(data servers). */
+bool meta_repair_members_changed(struct meta_repair *repair, bool has_one_disk);
+
+/* Whether blocks that are at risk are waiting for their turn. */
+bool meta_repair_has_backlog(const struct meta_repair *repair);
 
 /* As of its last evaluation: could the block's replicas be in more zones, or on more hosts, of the cluster? */
 bool meta_repair_is_misplaced(const struct meta_repair *repair, meta_block_no number);
@@ -350,9 +384,9 @@ void meta_repair_recount(struct meta_repair *repair, meta_block_no number);
 /* Summed over a host, the blocks that can be read only there. */
 uint32_t meta_repair_vital_blocks(const struct meta_repair *repair, uint16_t index);
 
-/* The fewest servers, hosts and zones that the replicas of a block are on. */
+/* The fewest disks, hosts and zones that the replicas of a block are on. */
 struct meta_least {
-    uint32_t servers;
+    uint32_t disks;
     struct dfs_domains domains;
 };
 /* Of the blocks that have a replica that stays, and of a new block with `wanted` replicas. */
@@ -360,11 +394,9 @@ struct meta_least meta_repair_least(const struct meta_repair *repair, uint32_t w
 
 /* Moves -------------------------------------------------------------------------------------------------- */
 
-/* Moves a block that is in no queue: `from` has a good copy, `to` has none and may take one. It begins with the next meta_repair_evaluate of the block, as
+/* Moves a block that is at rest: `from` has a good copy, `to` has none and may take one. It begins with the next meta_repair_evaluate of the block, as
  * the end of a move counts from there on. */
 void meta_repair_move(struct meta_repair *repair, meta_block_no block, uint16_t from, uint16_t to, dfs_time_ns now);
-/* Of a block with replicas on `nodes`, one too many: does removing that on `from` leave the most failure domains? */
-bool meta_repair_may_leave(const struct meta_repair *repair, const uint16_t *nodes, uint32_t count, uint16_t from);
 enum meta_move_state meta_repair_move_state(const struct meta_repair *repair, const struct meta_move *move);
 /* NULL: the block is not moved. */
 const struct meta_move *meta_repair_move_of(const struct meta_repair *repair, meta_block_no block);
@@ -374,9 +406,9 @@ void meta_repair_move_forget(struct meta_repair *repair, meta_block_no block);
 /* Trimming ----------------------------------------------------------------------------------------------- */
 
 /*
- * Which copies of a block would be kept and which are too many. As many as wanted are kept, in as many failure domains as possible; victims are taken
- * from servers that vanished often, then from the fullest. Only copies on servers that take orders are named: others can be neither verified nor removed. false: nothing to trim
- * now.
+ * Which copies of a block or shard would be kept, and which may go (risk.h). Only those on servers that take orders are
+ * named: others can be neither verified nor removed. With `kept`, all copies that fail this test must go. false: nothing
+ * is to be trimmed now.
  */
 struct meta_trim_plan {
     uint32_t keep_count;
@@ -384,7 +416,14 @@ struct meta_trim_plan {
     meta_copy_no keep[DFS_REPLICAS_MAX];
     meta_copy_no victims[META_COPIES_EXAMINED_MAX];
 };
-bool meta_repair_trim_plan(const struct meta_repair *repair, meta_block_no number, struct meta_trim_plan *ret_plan);
+struct meta_kept_test {
+    bool (*holds)(const void *ctx, meta_copy_no copy);
+    const void *ctx;
+};
+bool meta_repair_trim_plan(const struct meta_repair *repair, meta_block_no number, const struct meta_kept_test *kept,
+                           struct meta_trim_plan *ret_plan);
+/* A copy on this server has been trimmed, or soon will be. Writes may wait for more of that. */
+void meta_repair_frees(struct meta_repair *repair, uint16_t index, dfs_time_ns now);
 
 /* The oldest block of EXCESS whose time has come, or else of MOVED, moved to TRIMMING; 0: none. */
 meta_block_no meta_repair_trim_next(struct meta_repair *repair, dfs_time_ns now);

@@ -38,16 +38,28 @@ static dfs_duration_ns transfer_ns(uint64_t bytes, uint64_t bytes_per_s)
     return bytes / bytes_per_s * DFS_SECONDS + bytes % bytes_per_s * DFS_SECONDS / bytes_per_s;
 }
 
-static void end_begin(struct meta_repair *repair, struct meta_copying_end *end, enum meta_side side, uint16_t index,
-                      uint32_t length_bytes, dfs_time_ns now)
+/* On a server that always has clients, idle copies get the least bandwidth that still helps. */
+static dfs_duration_ns idle_pause_ns(const struct meta_repair_node *node, uint32_t length_bytes)
 {
-    struct meta_repair_side *of = &repair->nodes[index]->sides[side];
+    return transfer_ns(length_bytes, META_COPY_SLOWEST_BYTES_PER_S) / META_ACTIVITY_FULL * node->activity /
+           META_ACTIVITY_FULL * node->activity;
+}
+
+static void end_begin(struct meta_repair *repair, struct meta_copying *copying, enum meta_side side, uint16_t index,
+                      dfs_time_ns now)
+{
+    struct meta_copying_end *end = side == META_SOURCE ? &copying->source : &copying->target;
+    struct meta_repair_node *node = repair->nodes[index];
+    struct meta_repair_side *of = &node->sides[side];
 
     end->node = index;
     dfs_list_push(&of->copies, &end->of_node);
     of->running++;
     if (repair->policy.bandwidth_bytes_per_s > 0)
-        of->free_at = dfs_time_max(of->free_at, now) + transfer_ns(length_bytes, repair->policy.bandwidth_bytes_per_s);
+        of->free_at =
+            dfs_time_max(of->free_at, now) + transfer_ns(copying->length_bytes, repair->policy.bandwidth_bytes_per_s);
+    if (copying->is_idle)
+        node->idle_at = now + idle_pause_ns(node, copying->length_bytes);
 }
 
 static void end_end(struct meta_repair *repair, struct meta_copying_end *end, enum meta_side side, dfs_time_ns now)
@@ -70,7 +82,7 @@ static void count_small(struct meta_repair *repair, const struct meta_copying *c
 }
 
 struct meta_copying *meta_copying_begin(struct meta_repair *repair, meta_block_no number, uint16_t source,
-                                        uint16_t target, dfs_time_ns now)
+                                        uint16_t target, bool is_idle, dfs_time_ns now)
 {
     struct meta_block *block = meta_repair_block(repair, number);
     struct meta_copying *copying = copying_take(repair);
@@ -80,10 +92,11 @@ struct meta_copying *meta_copying_begin(struct meta_repair *repair, meta_block_n
     copying->generation++;
     copying->block = number;
     copying->length_bytes = block->length_bytes;
+    copying->is_idle = is_idle;
     dfs_list_push(&repair->all, &copying->all);
     repair->running++;
-    end_begin(repair, &copying->source, META_SOURCE, source, block->length_bytes, now);
-    end_begin(repair, &copying->target, META_TARGET, target, block->length_bytes, now);
+    end_begin(repair, copying, META_SOURCE, source, now);
+    end_begin(repair, copying, META_TARGET, target, now);
     copying->is_small = block->length_bytes < DFS_BLOCK_BYTES_MIN && repair->nodes[source]->has_packs &&
                         repair->nodes[target]->has_packs;
     count_small(repair, copying, 1);
@@ -93,7 +106,6 @@ struct meta_copying *meta_copying_begin(struct meta_repair *repair, meta_block_n
     return copying;
 }
 
-/* The one end of every copy. The block is not evaluated. */
 void meta_copying_end(struct meta_repair *repair, struct meta_copying *copying, enum dfs_status status, dfs_time_ns now)
 {
     struct meta_block *block = meta_repair_block(repair, copying->block);
@@ -104,16 +116,17 @@ void meta_copying_end(struct meta_repair *repair, struct meta_copying *copying, 
     repair->running--;
     count_small(repair, copying, (uint32_t)-1);
     meta_room_release(repair->rooms, copying->target.node, copying->length_bytes);
+    if (status == DFS_OK)
+        repair->rooms->at[copying->target.node].copied_bytes += copying->length_bytes;
     dfs_heap_remove(&repair->deadlines, &copying->timer);
     dfs_list_remove(&copying->all);
     end_end(repair, &copying->source, META_SOURCE, now);
     end_end(repair, &copying->target, META_TARGET, now);
     copying->block = 0;
     dfs_list_push(&repair->free, &copying->all);
-    meta_repair_room_came_back(repair, now);
+    meta_repair_room_came_back(repair, copying->target.node, now);
 }
 
-/* The newest copy of a block: the one that has got least far. */
 struct meta_copying *meta_copying_newest(const struct meta_repair *repair, meta_block_no block)
 {
     for (struct dfs_list *at = repair->all.prev; at != &repair->all; at = at->prev) {

@@ -6,6 +6,7 @@
 #include "core/meta/copies/repair_inside.h"
 
 #include "core/base/mem.h"
+#include "core/meta/copies/risk.h"
 
 #include <string.h>
 
@@ -21,7 +22,7 @@ static uint32_t lesser(uint32_t a, uint32_t b)
 
 static uint16_t kind_of(struct meta_least has)
 {
-    return (uint16_t)(100 * has.servers + 10 * has.domains.zones + has.domains.hosts);
+    return (uint16_t)(100 * has.disks + 10 * has.domains.zones + has.domains.hosts);
 }
 
 /* Blocks that depend on shards have kinds below those of replicas. Each of their three figures is from 1 to 3. */
@@ -31,20 +32,20 @@ static uint16_t kind_of(struct meta_least has)
 
 static uint16_t kind_of_shards(const struct meta_margin *margin)
 {
-    const uint32_t servers = lesser(margin->fatal.servers, 3) - 1;
+    const uint32_t disks = lesser(margin->fatal.disks, 3) - 1;
     const uint32_t zones = lesser(margin->fatal.domains.zones, 3) - 1;
     const uint32_t hosts = lesser(margin->fatal.domains.hosts, 3) - 1;
 
-    return (uint16_t)((margin->shards == DFS_SHARDS ? KIND_ALL_SHARDS : KIND_SOME_SHARDS) + 9 * servers + 3 * zones +
+    return (uint16_t)((margin->shards == DFS_SHARDS ? KIND_ALL_SHARDS : KIND_SOME_SHARDS) + 9 * disks + 3 * zones +
                       hosts);
 }
 
 static struct meta_least what_is(uint32_t kind)
 {
     if (kind >= KIND_REPLICAS || kind == 0)
-        return (struct meta_least){.servers = kind / 100, .domains = {.zones = kind / 10 % 10, .hosts = kind % 10}};
+        return (struct meta_least){.disks = kind / 100, .domains = {.zones = kind / 10 % 10, .hosts = kind % 10}};
     kind -= kind >= KIND_ALL_SHARDS ? KIND_ALL_SHARDS : KIND_SOME_SHARDS;
-    return (struct meta_least){.servers = kind / 9 + 1, .domains = {.zones = kind / 3 % 3 + 1, .hosts = kind % 3 + 1}};
+    return (struct meta_least){.disks = kind / 9 + 1, .domains = {.zones = kind / 3 % 3 + 1, .hosts = kind % 3 + 1}};
 }
 
 /* The fewest of so many domains that are fatal for six shards, if these are spread evenly. */
@@ -58,11 +59,11 @@ static bool is_misplaced(const struct meta_census *census, uint32_t kind)
     const struct meta_least has = what_is(kind);
 
     if (kind < KIND_REPLICAS)
-        return kind >= KIND_ALL_SHARDS && (has.servers < best_for_shards(census->servers) ||
+        return kind >= KIND_ALL_SHARDS && (has.disks < best_for_shards(census->disks) ||
                                            has.domains.zones < best_for_shards(census->domains.zones) ||
                                            has.domains.hosts < best_for_shards(census->domains.hosts));
-    return has.domains.zones < lesser(has.servers, census->domains.zones) ||
-           has.domains.hosts < lesser(has.servers, census->domains.hosts);
+    return has.domains.zones < lesser(has.disks, census->domains.zones) ||
+           has.domains.hosts < lesser(has.disks, census->domains.hosts);
 }
 
 static struct meta_counted counted_at(const struct meta_census *census, meta_block_no number)
@@ -140,15 +141,16 @@ void meta_census_count(struct meta_repair *repair, meta_block_no number, const s
                         (struct meta_counted){.vital = vital_field(is_readable, vitals[i]) & 0x1fffu});
         vital = vitals[DFS_SHARDS];
     }
-    counted_set(repair, number,
-                (struct meta_counted){
-                    .kind = (margin->shards > 0 ? kind_of_shards(margin) : kind_of(margin->fatal)) & 0x3ffu,
-                    .vital = vital_field(is_readable, vital) & 0x1fffu,
-                    .storage_class = counted_at(&repair->census, number).storage_class,
-                    .is_misclassed = margin->shards == 0 && is_misclassed(repair, number, margin->fatal.servers),
-                    .is_degraded = !margin->is_lost && margin->unavailable > 0,
-                    .is_unreadable = !margin->is_lost && margin->is_stored && !is_readable,
-                    .is_unstored = margin->is_lost || !margin->is_stored});
+    counted_set(
+        repair, number,
+        (struct meta_counted){.kind = (margin->shards > 0 ? kind_of_shards(margin) : kind_of(margin->fatal)) & 0x3ffu,
+                              .vital = vital_field(is_readable, vital) & 0x1fffu,
+                              .storage_class = counted_at(&repair->census, number).storage_class,
+                              .is_misclassed = margin->shards == 0 && is_misclassed(repair, number, margin->copies),
+                              .is_irregular = margin->is_irregular,
+                              .is_degraded = !margin->is_lost && margin->unavailable > 0,
+                              .is_unreadable = !margin->is_lost && margin->is_stored && !is_readable,
+                              .is_unstored = margin->is_lost || !margin->is_stored});
 }
 
 void meta_census_forget(struct meta_repair *repair, meta_block_no number)
@@ -213,25 +215,31 @@ uint32_t meta_repair_vital_blocks(const struct meta_repair *repair, uint16_t ind
     return node != NULL ? node->vital : 0;
 }
 
-void meta_repair_domains_changed(struct meta_repair *repair)
+/* Counts the domains of the members, or of the servers whose copies stay. */
+static uint32_t count_domains(const struct meta_repair *repair, enum meta_level level, bool of_members)
+{
+    bool is_counted[DFS_NODES_MAX] = {false};
+    uint32_t count = 0;
+
+    for (uint16_t i = 0; i < (uint16_t)repair->rooms->count; i++) {
+        const struct meta_room *room = &repair->rooms->at[i];
+        const uint16_t domain = meta_domain_of(repair, i, level);
+
+        if (of_members ? !room->is_member : (room->rights & META_RIGHT_STAYS) == 0)
+            continue;
+        count += !is_counted[domain];
+        is_counted[domain] = true;
+    }
+    return count;
+}
+
+void meta_census_servers_changed(struct meta_repair *repair)
 {
     struct meta_census *census = &repair->census;
-    bool has_zone[DFS_ZONES_MAX] = {false};
-    bool has_host[DFS_NODES_MAX] = {false};
 
-    census->domains = (struct dfs_domains){0, 0};
-    census->servers = 0;
-    for (uint32_t i = 0; i < repair->rooms->count; i++) {
-        const struct dfs_domain domain = dfs_keyring_domain(repair->ring, (uint16_t)i);
-
-        if ((repair->rooms->at[i].rights & META_RIGHT_STAYS) == 0)
-            continue;
-        census->servers++;
-        census->domains.zones += !has_zone[domain.zone];
-        census->domains.hosts += !has_host[domain.host];
-        has_zone[domain.zone] = true;
-        has_host[domain.host] = true;
-    }
+    census->disks = count_domains(repair, META_DISKS, false);
+    census->domains.zones = count_domains(repair, META_ZONES, false);
+    census->domains.hosts = count_domains(repair, META_HOSTS, false);
     census->class_room[false] = class_room(repair, false);
     census->class_room[true] = class_room(repair, true);
     census->misplaced = 0;
@@ -240,6 +248,39 @@ void meta_repair_domains_changed(struct meta_repair *repair)
             census->misplaced += census->blocks[kind];
     }
     repair->stirred = true;
+}
+
+bool meta_repair_members_changed(struct meta_repair *repair, bool has_one_disk)
+{
+    bool has_changed = has_one_disk != repair->has_one_disk;
+
+    repair->has_one_disk = has_one_disk;
+    for (enum meta_level level = 0; level < META_LEVELS; level++) {
+        const uint32_t count = lesser(count_domains(repair, level, true), DFS_REPLICAS_MAX);
+
+        has_changed |= count != repair->members[level];
+        repair->members[level] = count;
+    }
+    meta_census_servers_changed(repair);
+    meta_round_begin(repair);
+    return has_changed;
+}
+
+enum meta_urgency meta_census_urgency(const struct meta_repair *repair, meta_block_no block)
+{
+    const struct meta_least fatal = what_is(counted_at(&repair->census, block).kind);
+
+    if (fatal.disks <= 1)
+        return META_URGENCY_DISK;
+    if ((fatal.domains.hosts == 1 && repair->members[META_HOSTS] > 1) ||
+        (fatal.domains.zones == 1 && repair->members[META_ZONES] > 1))
+        return META_URGENCY_HOST;
+    return fatal.disks == 2 ? META_URGENCY_DISKS : META_URGENCY_OTHER;
+}
+
+bool meta_census_is_irregular(const struct meta_repair *repair, meta_block_no block)
+{
+    return counted_at(&repair->census, block).is_irregular != 0u;
 }
 
 bool meta_repair_is_misplaced(const struct meta_repair *repair, meta_block_no number)
@@ -255,13 +296,13 @@ uint64_t meta_repair_on_one_host(const struct meta_repair *repair)
     const uint32_t end = census->misplaced > 0 ? META_KINDS : KIND_ALL_SHARDS;
 
     for (uint32_t kind = 1; kind < end && census->domains.hosts > 1; kind++)
-        count += what_is(kind).servers > 1 && what_is(kind).domains.hosts == 1 ? census->blocks[kind] : 0;
+        count += what_is(kind).disks > 1 && what_is(kind).domains.hosts == 1 ? census->blocks[kind] : 0;
     return count;
 }
 
 static void least_lower(struct meta_least *least, struct meta_least has)
 {
-    least->servers = lesser(least->servers, has.servers);
+    least->disks = lesser(least->disks, has.disks);
     least->domains.zones = lesser(least->domains.zones, has.domains.zones);
     least->domains.hosts = lesser(least->domains.hosts, has.domains.hosts);
 }
@@ -271,7 +312,7 @@ struct meta_least meta_repair_least(const struct meta_repair *repair, uint32_t w
     const struct meta_census *census = &repair->census;
     struct meta_least least = {wanted, {wanted, wanted}};
 
-    least_lower(&least, (struct meta_least){census->servers, census->domains});
+    least_lower(&least, (struct meta_least){census->disks, census->domains});
     for (uint32_t kind = 1; kind < META_KINDS; kind++) {
         if (census->blocks[kind] > 0)
             least_lower(&least, what_is(kind));

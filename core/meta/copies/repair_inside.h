@@ -19,6 +19,36 @@ struct meta_trouble {
     uint16_t avoid[META_SIDES];
 };
 
+/* One attempt to begin a copy for a block that is in a queue. */
+struct meta_turn {
+    const struct meta_repair *repair;
+    meta_block_no number;
+    const struct meta_trouble *trouble; /* may be NULL */
+    enum meta_urgency urgency;
+    bool lacks_copy; /* otherwise its pieces are only irregular */
+    dfs_time_ns now;
+};
+
+/* Ranks are lists of figures. The first that differs decides, and the lower one comes first. */
+static inline bool meta_ranks_before(const uint64_t *a, const uint64_t *b, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        if (a[i] != b[i])
+            return a[i] < b[i];
+    }
+    return false;
+}
+
+/* Replaces `best` if the rank comes before it. */
+static inline bool meta_rank_take(uint64_t *best, const uint64_t *rank, uint32_t count)
+{
+    const bool is_better = meta_ranks_before(rank, best, count);
+
+    for (uint32_t i = 0; i < count && is_better; i++)
+        best[i] = rank[i];
+    return is_better;
+}
+
 /* What there is ------------------------------------------------------------------------------------------- */
 
 static inline struct meta_repair_node *meta_repair_node(const struct meta_repair *repair, uint16_t index)
@@ -53,15 +83,14 @@ static inline uint8_t meta_side_right(enum meta_side side)
 /* What repair knows of a data server, made if need be. */
 struct meta_repair_node *meta_repair_node_need(struct meta_repair *repair, uint16_t index);
 /* Can the server take one more copy on this side? One that has lost the right says yes, so that no block waits for it. */
-bool meta_repair_side_is_free(const struct meta_repair *repair, const struct meta_repair_node *node,
-                              enum meta_side side, dfs_time_ns now);
+bool meta_turn_may_use(const struct meta_turn *turn, uint16_t index, enum meta_side side);
 /* Wakes the blocks that wait for a server if it has room, or sets the timer for the moment when its bandwidth allows another copy. */
 void meta_repair_node_wake(struct meta_repair *repair, struct meta_repair_node *node, dfs_time_ns now);
 /* The first block that waits for a server with room; 0: there is none, and the server leaves the list. */
 meta_block_no meta_repair_node_waiter(struct meta_repair *repair, struct meta_repair_node *node, dfs_time_ns now,
-                                      uint32_t *ret_level);
-/* Blocks without a target try again, but not all of them at every heartbeat that reports a little more room. */
-void meta_repair_room_came_back(struct meta_repair *repair, dfs_time_ns now);
+                                      enum meta_urgency *ret_urgency);
+/* The server has more space, or less of it is reserved. Asks for a round if a block has lacked that space. */
+void meta_repair_room_came_back(struct meta_repair *repair, uint16_t index, dfs_time_ns now);
 
 bool meta_repair_may_be_source(const struct meta_repair *repair, const struct meta_copy *copy);
 /* The copies that a source is sending, or that wait for it. */
@@ -71,7 +100,7 @@ uint64_t meta_repair_backlog(const struct meta_repair_node *node);
 
 /* Begins a copy; source and target are free, and the target has room. */
 struct meta_copying *meta_copying_begin(struct meta_repair *repair, meta_block_no number, uint16_t source,
-                                        uint16_t target, dfs_time_ns now);
+                                        uint16_t target, bool is_idle, dfs_time_ns now);
 /* The one end of every copy. The block is not evaluated. */
 void meta_copying_end(struct meta_repair *repair, struct meta_copying *copying, enum dfs_status status,
                       dfs_time_ns now);
@@ -82,13 +111,21 @@ struct meta_copying *meta_copying_newest(const struct meta_repair *repair, meta_
 
 static inline bool meta_queue_is_ready(uint8_t queue)
 {
-    return queue >= META_QUEUE_READY_1 && queue <= META_QUEUE_READY_8;
+    return queue >= META_QUEUE_READY_DISK && queue <= META_QUEUE_READY_IDLE;
 }
 
-/* The queue of blocks that may be copied and have so many live copies: not 0. */
-enum meta_queue_name meta_queue_ready(uint32_t live);
-/* Which of a server's lists a block with so many live copies waits in. */
-uint32_t meta_queue_level(uint32_t live);
+static inline enum meta_queue_name meta_queue_ready(enum meta_urgency urgency)
+{
+    return (enum meta_queue_name)(META_QUEUE_READY_DISK + (int)urgency);
+}
+
+/* Begins a round at once. */
+void meta_round_begin(struct meta_repair *repair);
+/* Asks for one after a pause that grows with its length. */
+void meta_round_ask(struct meta_repair *repair, dfs_time_ns now);
+void meta_round_tick(struct meta_repair *repair, dfs_time_ns now);
+/* The next block of the round, which the caller puts into another queue; 0: none. */
+meta_block_no meta_round_next(struct meta_repair *repair);
 
 void meta_queue_leave(struct meta_repair *repair, meta_block_no number);
 /* A block that is in no queue. */
@@ -117,30 +154,30 @@ void meta_moves_close(struct meta_repair *repair);
 void meta_census_count(struct meta_repair *repair, meta_block_no number, const struct meta_margin *margin);
 void meta_census_forget(struct meta_repair *repair, meta_block_no number);
 
-/* repair_choice.c ----------------------------------------------------------------------------------------- */
+/* The servers whose copies stay have changed. O(data servers). */
+void meta_census_servers_changed(struct meta_repair *repair);
+/* As of the block's last count. */
+enum meta_urgency meta_census_urgency(const struct meta_repair *repair, meta_block_no block);
+bool meta_census_is_irregular(const struct meta_repair *repair, meta_block_no block);
 
-/* The target, or META_NODE_NONE and *ret_park: the server to wait for (META_NODE_NONE: there is no target at all). `trouble` may be NULL. */
-uint16_t meta_repair_choose_target(const struct meta_repair *repair, meta_block_no number,
-                                   const struct meta_trouble *trouble, dfs_time_ns now, uint16_t *ret_park);
-/* The source with least to do; the one that failed only if there is no other. A move takes the server that it leaves.
- * META_NODE_NONE and *ret_park as above. */
-uint16_t meta_repair_choose_source(const struct meta_repair *repair, meta_block_no number,
-                                   const struct meta_trouble *trouble, dfs_time_ns now, uint16_t *ret_park);
+/* repair_targets.c, repair_sources.c and repair_surplus.c. A chosen server may be busy; then the block waits for it. -- */
+
+struct meta_target {
+    meta_block_no made; /* the turn's block or shard, or a shard that its block needs a duplicate of */
+    uint16_t node;      /* META_NODE_NONE: none is permitted */
+    enum meta_use use;
+};
+struct meta_target meta_repair_choose_target(const struct meta_turn *turn);
+/* The source with least to do; the one that failed only if there is no other. A move takes the server that it leaves. */
+uint16_t meta_repair_choose_source(const struct meta_turn *turn, meta_block_no number);
+/* The server that computes a shard or a replica for `target` from the block's other copies. */
+uint16_t meta_repair_choose_maker(const struct meta_turn *turn, meta_block_no number, uint16_t target);
 /* A bad copy (its removal not yet ordered) on a server with these rights; 0: none. `unread`: also one that may be good. */
 meta_copy_no meta_repair_bad_copy(const struct meta_repair *repair, meta_block_no number, uint8_t rights, bool unread);
-
-/* repair_shards.c ---------------------------------------------------------------------------------------- */
-
-/* As meta_repair_choose_target, which calls it. */
-uint16_t meta_repair_choose_shard_target(const struct meta_repair *repair, meta_block_no shard,
-                                         const struct meta_trouble *trouble, dfs_time_ns now, uint16_t *ret_park);
-/* The server that computes a shard or a replica for `target` from the block's other copies. Otherwise as for a source. */
-uint16_t meta_repair_choose_maker(const struct meta_repair *repair, meta_block_no number,
-                                  const struct meta_trouble *trouble, uint16_t target, dfs_time_ns now,
-                                  uint16_t *ret_park);
-/* Keeps one of several copies of a shard. */
-void meta_repair_choose_duplicate(const struct meta_repair *repair, meta_block_no shard, const meta_copy_no *copies,
-                                  uint32_t count, struct meta_trim_plan *ret_plan);
+/* Whether a copy may be trimmed once all its servers take orders. */
+bool meta_repair_has_surplus(const struct meta_repair *repair, meta_block_no number);
+/* Whether a server that an operator is emptying has a copy. */
+bool meta_repair_is_drained(const struct meta_repair *repair, meta_block_no number);
 
 /* What running copies count in the limits. */
 static inline uint32_t meta_repair_load(uint32_t running, uint32_t small)

@@ -42,22 +42,11 @@ enum meta_move_state meta_repair_move_state(const struct meta_repair *repair, co
     return copy_on(repair, move->block, move->to) == NULL ? META_MOVE_COPIES : META_MOVE_TRIMS;
 }
 
-bool meta_repair_may_leave(const struct meta_repair *repair, const uint16_t *nodes, uint32_t count, uint16_t from)
-{
-    const unsigned lost = dfs_placement_gain(repair->ring, nodes, count, from);
-
-    for (uint32_t i = 0; i < count; i++) {
-        if (dfs_placement_gain(repair->ring, nodes, count, nodes[i]) < lost)
-            return false;
-    }
-    return true;
-}
-
 void meta_repair_move(struct meta_repair *repair, meta_block_no block, uint16_t from, uint16_t to, dfs_time_ns now)
 {
     struct meta_move *move = dfs_alloc_zero(sizeof *move);
 
-    DFS_ASSERT(from != to && meta_repair_block(repair, block)->queue == META_QUEUE_NONE &&
+    DFS_ASSERT(from != to && meta_queue_is_at_rest(meta_repair_block(repair, block)->queue) &&
                meta_repair_move_of(repair, block) == NULL);
     *move = (struct meta_move){.block = block,
                                .from = from,

@@ -5,8 +5,13 @@
 
 #include "core/base/assert.h"
 #include "core/base/mem.h"
+#include "core/meta/copies/stripe.h"
 
 #define COPIES_MAX 64 /* that a data server sends at a time */
+
+/* The part of a server's activity that each heartbeat replaces. */
+#define ACTIVITY_RISE_PART 2
+#define ACTIVITY_FALL_PART 8
 
 struct meta_repair_node *meta_repair_node_need(struct meta_repair *repair, uint16_t index)
 {
@@ -34,103 +39,117 @@ struct meta_repair_node *meta_repair_node_need(struct meta_repair *repair, uint1
     return repair->nodes[index];
 }
 
-static uint32_t side_limit(const struct meta_repair *repair, enum meta_side side)
+static uint32_t side_limit(const struct meta_repair *repair, const struct meta_repair_node *node, enum meta_side side,
+                           enum meta_urgency urgency)
 {
-    /* In safe mode one copy for each server: the servers that are left have enough to do. */
-    if (repair->held)
+    /* In safe mode, the servers that are left have enough to do. */
+    if (repair->held || (urgency == META_URGENCY_IDLE && node->activity > 0))
         return 1;
     return side == META_SOURCE ? repair->policy.per_source : repair->policy.per_target;
 }
 
-static bool is_below_limit(const struct meta_repair *repair, const struct meta_repair_node *node, enum meta_side side)
+/* When the server can begin one more copy on this side; DFS_NEVER: another one must end first. */
+static dfs_time_ns opens_at(const struct meta_repair *repair, const struct meta_repair_node *node, enum meta_side side,
+                            enum meta_urgency urgency)
 {
     const struct meta_repair_side *of = &node->sides[side];
 
-    return meta_repair_load(of->running, of->small) < side_limit(repair, side) && of->running < COPIES_MAX;
-}
-
-bool meta_repair_side_is_free(const struct meta_repair *repair, const struct meta_repair_node *node,
-                              enum meta_side side, dfs_time_ns now)
-{
     if ((meta_room_rights(repair->rooms, node->index) & meta_side_right(side)) == 0)
-        return true;
-    return is_below_limit(repair, node, side) && now >= node->sides[side].free_at;
+        return 0;
+    if (meta_repair_load(of->running, of->small) >= side_limit(repair, node, side, urgency) ||
+        of->running >= COPIES_MAX)
+        return DFS_NEVER;
+    return urgency == META_URGENCY_IDLE ? dfs_time_max(of->free_at, node->idle_at) : of->free_at;
 }
 
-/* Does a block wait for this side of the server that could be copied now? */
-static bool side_is_awaited(const struct meta_repair *repair, const struct meta_repair_node *node, enum meta_side side)
+bool meta_turn_may_use(const struct meta_turn *turn, uint16_t index, enum meta_side side)
 {
-    for (uint32_t level = 0; level < META_PARK_LEVELS; level++) {
-        if (node->sides[side].parked[level].count > 0 && (level == 0 || !repair->held))
-            return true;
-    }
-    return false;
+    return opens_at(turn->repair, turn->repair->nodes[index], side, turn->urgency) <= turn->now;
 }
 
-/* Wakes the blocks that wait for a server if it has room, or sets the timer for the moment when its bandwidth allows another copy. */
+/* Of the most urgent block that waits for this side of the server, and may be copied; META_URGENCIES: there is none. */
+static enum meta_urgency first_waiting(const struct meta_repair *repair, const struct meta_repair_node *node,
+                                       enum meta_side side)
+{
+    enum meta_urgency urgency = META_URGENCY_DISK;
+
+    while (urgency < META_URGENCIES && node->sides[side].parked[urgency].count == 0)
+        urgency++;
+    return repair->held && urgency > META_URGENCY_DISK ? META_URGENCIES : urgency;
+}
+
 void meta_repair_node_wake(struct meta_repair *repair, struct meta_repair_node *node, dfs_time_ns now)
 {
     repair->stirred = true;
     for (enum meta_side side = 0; side < META_SIDES; side++) {
-        if (!side_is_awaited(repair, node, side))
-            continue;
-        if (meta_repair_side_is_free(repair, node, side, now)) {
-            if (!dfs_list_linked(&node->wake))
-                dfs_list_push(&repair->wakes, &node->wake);
-        } else if (is_below_limit(repair, node, side)) {
-            if (!dfs_heap_has(&node->timer) || dfs_heap_time(&repair->frees, &node->timer) > node->sides[side].free_at)
-                dfs_heap_set(&repair->frees, &node->timer, node->sides[side].free_at);
-        }
+        const enum meta_urgency urgency = first_waiting(repair, node, side);
+        const dfs_time_ns at = urgency < META_URGENCIES ? opens_at(repair, node, side, urgency) : DFS_NEVER;
+
+        if (at <= now && !dfs_list_linked(&node->wake))
+            dfs_list_push(&repair->wakes, &node->wake);
+        else if (at > now && at != DFS_NEVER &&
+                 (!dfs_heap_has(&node->timer) || dfs_heap_time(&repair->frees, &node->timer) > at))
+            dfs_heap_set(&repair->frees, &node->timer, at);
     }
 }
 
-/* Blocks without a target try again, but not all of them at every heartbeat that reports a little more room. */
-void meta_repair_room_came_back(struct meta_repair *repair, dfs_time_ns now)
-{
-    if (repair->queues[META_QUEUE_UNPLACED].count == 0 || repair->unplaced_again)
-        return;
-    repair->stirred = true;
-    repair->unplaced_again = true;
-    repair->unplaced_at = dfs_time_max(repair->unplaced_at, now);
-}
-
-/* The first block that waits for a server with room; 0: there is none, and the server leaves the list. */
 meta_block_no meta_repair_node_waiter(struct meta_repair *repair, struct meta_repair_node *node, dfs_time_ns now,
-                                      uint32_t *ret_level)
+                                      enum meta_urgency *ret_urgency)
 {
-    const uint32_t levels = repair->held ? 1 : META_PARK_LEVELS;
+    meta_block_no found = 0;
 
-    for (uint32_t level = 0; level < levels; level++) {
-        for (enum meta_side side = 0; side < META_SIDES; side++) {
-            if (node->sides[side].parked[level].count > 0 && meta_repair_side_is_free(repair, node, side, now)) {
-                *ret_level = level;
-                return node->sides[side].parked[level].first;
-            }
+    *ret_urgency = META_URGENCIES;
+    for (enum meta_side side = 0; side < META_SIDES; side++) {
+        const enum meta_urgency urgency = first_waiting(repair, node, side);
+
+        if (urgency < *ret_urgency && opens_at(repair, node, side, urgency) <= now) {
+            *ret_urgency = urgency;
+            found = node->sides[side].parked[urgency].first;
         }
     }
-    dfs_list_remove(&node->wake);
-    meta_repair_node_wake(repair, node, now); /* the other side may wait for its bandwidth */
-    return 0;
+    if (found == 0) {
+        dfs_list_remove(&node->wake);
+        meta_repair_node_wake(repair, node, now); /* it may wait for its bandwidth */
+    }
+    return found;
 }
 
-void meta_repair_room(struct meta_repair *repair, uint16_t index, uint64_t room_bytes, dfs_time_ns now)
+void meta_repair_activity(struct meta_repair *repair, uint16_t index, uint32_t operations)
 {
-    struct meta_room *room = meta_room_need(repair->rooms, index);
+    struct meta_repair_node *node = meta_repair_node_need(repair, index);
 
-    if (room_bytes > room->free_bytes)
-        meta_repair_room_came_back(repair, now);
-    room->free_bytes = room_bytes;
+    if (operations > node->sides[META_SOURCE].running + node->sides[META_TARGET].running)
+        node->activity += (META_ACTIVITY_FULL - node->activity + 1) / ACTIVITY_RISE_PART;
+    else
+        node->activity -= (node->activity + ACTIVITY_FALL_PART - 1) / ACTIVITY_FALL_PART;
 }
 
-void meta_repair_reserve(struct meta_repair *repair, uint16_t index, uint64_t bytes, uint64_t free_bytes,
-                         dfs_time_ns now)
+void meta_repair_room_came_back(struct meta_repair *repair, uint16_t index, dfs_time_ns now)
 {
-    struct meta_room *room = meta_room_need(repair->rooms, index);
+    for (enum meta_use use = 0; use < META_USES; use++) {
+        const uint32_t awaited = repair->rooms->at[index].awaited_bytes[use];
 
-    if (free_bytes > room->reserve_free_bytes && repair->map->stripes.count > 0)
-        meta_repair_room_came_back(repair, now);
-    room->reserve_bytes = bytes;
-    room->reserve_free_bytes = free_bytes;
+        if (awaited > 0 && meta_room_for(repair->rooms, index, use) >= awaited)
+            meta_round_ask(repair, now);
+    }
+}
+
+void meta_repair_frees(struct meta_repair *repair, uint16_t index, dfs_time_ns now)
+{
+    repair->rooms->at[index].freeing_until = now + 3 * repair->policy.backoff_ns;
+}
+
+void meta_repair_room(struct meta_repair *repair, uint16_t index, struct meta_room_report space, dfs_time_ns now)
+{
+    const struct meta_room before = *meta_room_need(repair->rooms, index);
+
+    meta_room_report(repair->rooms, index, space);
+    if (space.rejects_writes != before.reported.rejects_writes)
+        meta_round_begin(repair);
+    /* Spare pieces are those of irregular blocks. */
+    if (repair->rooms->at[index].is_filling && !before.is_filling)
+        meta_round_ask(repair, now);
+    meta_repair_room_came_back(repair, index, now);
 }
 
 void meta_repair_fitness(struct meta_repair *repair, uint16_t index, enum meta_verdict fitness, dfs_time_ns now)
@@ -139,6 +158,7 @@ void meta_repair_fitness(struct meta_repair *repair, uint16_t index, enum meta_v
         return;
     meta_room_fitness_set(repair->rooms, index, fitness);
     repair->openings++;
+    meta_round_begin(repair);
     meta_repair_node_wake(repair, meta_repair_node_need(repair, index), now);
 }
 
@@ -185,13 +205,25 @@ bool meta_repair_may_be_source(const struct meta_repair *repair, const struct me
            meta_repair_node(repair, copy->node) != NULL && (meta_repair_rights_on(repair, copy) & needed) == needed;
 }
 
+bool meta_repair_is_drained(const struct meta_repair *repair, meta_block_no number)
+{
+    for (meta_copy_no no = meta_blockmap_first(repair->map, number); no != 0;
+         no = meta_blockmap_next(repair->map, no)) {
+        const struct meta_copy *copy = meta_blockmap_copy(repair->map, no);
+
+        if (meta_copy_counts(repair, copy, META_RIGHT_COUNTS) && !repair->rooms->at[copy->node].is_member)
+            return true;
+    }
+    return false;
+}
+
 /* A throttled source is busy although nothing is running, so the blocks that wait for it count too. */
 uint64_t meta_repair_backlog(const struct meta_repair_node *node)
 {
     const struct meta_repair_side *side = &node->sides[META_SOURCE];
     uint64_t blocks = side->running;
 
-    for (unsigned level = 0; level < META_PARK_LEVELS; level++)
-        blocks += side->parked[level].count;
+    for (enum meta_urgency urgency = 0; urgency < META_URGENCIES; urgency++)
+        blocks += side->parked[urgency].count;
     return blocks;
 }

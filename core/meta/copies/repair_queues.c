@@ -2,7 +2,13 @@
  * repair_queues.c - where blocks wait for their turn: lists through their records, O(1) to enter, to leave and to change.
  */
 #include "core/base/assert.h"
+#include "core/base/minmax.h"
 #include "core/meta/copies/repair_inside.h"
+
+#include <string.h>
+
+/* Rounds take a small part of the server's time. */
+#define ROUND_PAUSE_PER_BLOCK_NS (DFS_MILLISECONDS / 50)
 
 const char *meta_queue_words(enum meta_queue_name queue)
 {
@@ -19,7 +25,7 @@ const char *meta_queue_words(enum meta_queue_name queue)
 
 static struct meta_queue *parked_at(const struct meta_repair *repair, struct meta_park park)
 {
-    return &repair->nodes[park.node]->sides[park.side].parked[park.level];
+    return &repair->nodes[park.node]->sides[park.side].parked[park.urgency];
 }
 
 static struct meta_queue *queue_of(struct meta_repair *repair, meta_block_no number)
@@ -41,8 +47,6 @@ void meta_queue_leave(struct meta_repair *repair, meta_block_no number)
     repair->stirred = true;
     queued = meta_repair_queued(repair, number);
     queue = queue_of(repair, number);
-    if (block->queue == META_QUEUE_UNPLACED && repair->unplaced_left > 0 && queue->count == repair->unplaced_left)
-        repair->unplaced_left--;
     if (queued->prev == 0)
         queue->first = queued->next;
     else
@@ -97,7 +101,7 @@ void meta_queue_park(struct meta_repair *repair, meta_block_no number, struct me
 {
     struct meta_queued *queued = queue_enter(repair, number, META_QUEUE_PARKED);
 
-    DFS_ASSERT(park.side < META_SIDES && park.level < META_PARK_LEVELS);
+    DFS_ASSERT(park.side < META_SIDES && park.urgency < META_URGENCIES);
     queued->park = park;
     queue_push(repair, number, queued);
 }
@@ -109,17 +113,6 @@ void meta_queue_move(struct meta_repair *repair, meta_block_no number, enum meta
     meta_queue_leave(repair, number);
     if (to != META_QUEUE_NONE)
         meta_queue_append(repair, number, to, due);
-}
-
-enum meta_queue_name meta_queue_ready(uint32_t live)
-{
-    DFS_ASSERT(live > 0);
-    return (enum meta_queue_name)(META_QUEUE_READY_1 + (live < 8 ? live : 8) - 1);
-}
-
-uint32_t meta_queue_level(uint32_t live)
-{
-    return (live < META_PARK_LEVELS ? live : META_PARK_LEVELS) - 1;
 }
 
 void meta_repair_trim_back(struct meta_repair *repair, meta_block_no number)
@@ -138,6 +131,67 @@ void meta_repair_trim_back(struct meta_repair *repair, meta_block_no number)
         meta_repair_queued(repair, queue->first)->prev = number;
     queue->first = number;
     queue->count++;
+}
+
+bool meta_repair_has_backlog(const struct meta_repair *repair)
+{
+    uint64_t waiting = 0;
+
+    for (enum meta_urgency urgency = 0; urgency < META_URGENCY_SPARE; urgency++) {
+        waiting += repair->queues[meta_queue_ready(urgency)].count;
+        for (uint32_t i = 0; i < repair->nodes_room; i++) {
+            for (enum meta_side side = 0; side < META_SIDES && repair->nodes[i] != NULL; side++)
+                waiting += repair->nodes[i]->sides[side].parked[urgency].count;
+        }
+    }
+    return waiting > 0;
+}
+
+/* Rounds -------------------------------------------------------------------------------------------------- */
+
+static const enum meta_queue_name resting[] = {META_QUEUE_UNPLACED, META_QUEUE_CROWDED};
+
+void meta_round_begin(struct meta_repair *repair)
+{
+    for (uint32_t i = 0; i < 2; i++)
+        repair->round.left[i] = repair->queues[resting[i]].count;
+    for (uint32_t i = 0; i < repair->rooms->count; i++)
+        memset(repair->rooms->at[i].awaited_bytes, 0, sizeof repair->rooms->at[i].awaited_bytes);
+    repair->round.is_wanted = false;
+    repair->stirred = true;
+}
+
+void meta_round_ask(struct meta_repair *repair, dfs_time_ns now)
+{
+    if (repair->queued.count == 0)
+        return;
+    repair->round.is_wanted = repair->stirred = true;
+    repair->round.at = dfs_time_max(repair->round.at, now);
+}
+
+void meta_round_tick(struct meta_repair *repair, dfs_time_ns now)
+{
+    struct meta_round *round = &repair->round;
+
+    if (!round->is_wanted || now < round->at)
+        return;
+    meta_round_begin(repair);
+    round->at =
+        now + repair->policy.backoff_ns + ((uint64_t)round->left[0] + round->left[1]) * ROUND_PAUSE_PER_BLOCK_NS;
+}
+
+meta_block_no meta_round_next(struct meta_repair *repair)
+{
+    for (uint32_t i = 0; i < 2; i++) {
+        const struct meta_queue *queue = &repair->queues[resting[i]];
+
+        repair->round.left[i] = (uint32_t)dfs_min(repair->round.left[i], queue->count);
+        if (repair->round.left[i] > 0) {
+            repair->round.left[i]--;
+            return queue->first;
+        }
+    }
+    return 0;
 }
 
 /* Time ---------------------------------------------------------------------------------------------------- */
@@ -166,7 +220,7 @@ uint64_t meta_repair_position(const struct meta_repair *repair, meta_block_no nu
     if (block->queue == META_QUEUE_NONE)
         return 0;
     if (meta_queue_is_ready(block->queue)) {
-        for (uint32_t queue = META_QUEUE_READY_1; queue < block->queue; queue++)
+        for (uint32_t queue = META_QUEUE_READY_DISK; queue < block->queue; queue++)
             position += repair->queues[queue].count;
     }
     for (meta_block_no at = meta_repair_queued(repair, number)->prev; at != 0 && at_most > 0; at_most--) {

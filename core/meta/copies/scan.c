@@ -238,6 +238,28 @@ void meta_scan_blocks_begin(struct dfs_meta *meta)
     meta->scans->block = 1;
 }
 
+void meta_scan_members(struct dfs_meta *meta)
+{
+    uint64_t disk = 0;
+    bool has_one_disk = true;
+
+    for (uint32_t i = 0; i < meta->nodes->count; i++) {
+        struct meta_node *node = meta->nodes->by_index[i];
+        const bool stays = !node->forgotten && !node->member.draining;
+
+        /* The journal has the zone and host of a server that this leader has not met, but not its disk. */
+        if (stays && !node->is_located && meta->nodes->warm)
+            meta_node_locate(meta->nodes, node);
+        meta_room_need(&meta->nodes->rooms, node->index)->is_member = stays && node->is_located;
+        if (!stays || !meta_node_has_joined(node))
+            continue;
+        has_one_disk &= node->disk != 0 && (disk == 0 || disk == node->disk);
+        disk = node->disk;
+    }
+    if (meta_repair_members_changed(meta->repair, has_one_disk) && meta->nodes->warm)
+        meta_scan_blocks_begin(meta);
+}
+
 /* What no data server has reported by now is missing. */
 static dfs_time_ns scan_blocks_step(struct dfs_meta *meta)
 {

@@ -51,7 +51,10 @@ enum meta_scan_kind meta_scan_step(struct dfs_meta *meta, struct meta_node *node
  * another. */
 struct meta_node *meta_scan_turn(struct dfs_meta *meta);
 
-/* Begins to evaluate every block, and goes on with it: true while there is more. */
+/* A server has joined, or was drained or forgotten, or startup has ended. Tells repair who the members are. */
+void meta_scan_members(struct dfs_meta *meta);
+
+/* Begins to evaluate every block. */
 void meta_scan_blocks_begin(struct dfs_meta *meta);
 
 /* The server can be read again, or no longer. Its blocks are counted anew, beside any other scan, and without an effect

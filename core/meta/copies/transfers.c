@@ -259,16 +259,13 @@ bool meta_block_explain(const struct dfs_meta *meta, meta_block_no whole, struct
     }
     ret_explain->why = dfs_text_of(meta_queue_words(queue));
     ret_explain->queue =
-        dfs_text_of(meta->safety->safe_mode && queue >= META_QUEUE_READY_2 && queue <= META_QUEUE_READY_8
+        dfs_text_of(meta->safety->safe_mode && queue > META_QUEUE_READY_DISK && queue <= META_QUEUE_READY_IDLE
                         ? "repair paused (safe mode): too many data servers failed at once"
                         : meta_queue_words(queue));
-    if (queue == META_QUEUE_NONE && meta_repair_is_misplaced(meta->repair, number))
-        ret_explain->queue =
-            dfs_text_of("misplaced: some replicas share a host or zone, and one is waiting to be moved elsewhere");
     ret_explain->position = meta_repair_position(meta->repair, number, 10000);
-    if (queue >= META_QUEUE_READY_1 && queue <= META_QUEUE_READY_8 && rate > 0)
+    if (queue >= META_QUEUE_READY_DISK && queue <= META_QUEUE_READY_IDLE && rate > 0)
         ret_explain->eta_ms = ret_explain->position * block->length_bytes / rate * 1000;
-    return queue == META_QUEUE_NONE;
+    return meta_queue_is_at_rest(queue);
 }
 
 static dfs_time_ns transfers_deadline(const struct dfs_meta *meta)

@@ -59,9 +59,16 @@ static void trim_give_up(struct dfs_meta *meta, struct meta_trim *trim)
     trim_end(meta, trim);
 }
 
+struct choice {
+    const struct dfs_meta *meta;
+    const struct meta_trim *trim;
+};
+
 /* Was this replica chosen to stay, in the present incarnation of its server? */
-static bool was_chosen(const struct dfs_meta *meta, const struct meta_trim *trim, meta_copy_no copy)
+static bool was_chosen(const void *ctx, meta_copy_no copy)
 {
+    const struct dfs_meta *meta = ((const struct choice *)ctx)->meta;
+    const struct meta_trim *trim = ((const struct choice *)ctx)->trim;
     const struct meta_node *node = meta_node_at(meta, meta_blockmap_copy(meta->map, copy)->node);
 
     for (uint32_t i = 0; i < trim->keep.count; i++) {
@@ -69,30 +76,6 @@ static bool was_chosen(const struct dfs_meta *meta, const struct meta_trim *trim
             return true;
     }
     return false;
-}
-
-static struct dfs_domains domains_kept(const struct dfs_meta *meta, const struct meta_trim_plan *plan)
-{
-    uint16_t nodes[DFS_REPLICAS_MAX];
-
-    for (uint32_t i = 0; i < plan->keep_count; i++)
-        nodes[i] = meta_blockmap_copy(meta->map, plan->keep[i])->node;
-    return dfs_placement_domains(&meta->nodes->ring, nodes, plan->keep_count);
-}
-
-static bool keeps_more_domains(const struct dfs_meta *meta, const struct meta_trim_plan *a,
-                               const struct meta_trim_plan *b)
-{
-    DFS_ASSERT(a->keep_count > 0 && b->keep_count > 0);
-    const meta_block_no block = meta_copy_block(meta->map, a->keep[0]);
-
-    if (meta_block_is_shard(meta->map, block))
-        return meta_shard_exposure(meta->repair, block, meta_blockmap_copy(meta->map, a->keep[0])->node) <
-               meta_shard_exposure(meta->repair, block, meta_blockmap_copy(meta->map, b->keep[0])->node);
-    const struct dfs_domains of_a = domains_kept(meta, a);
-    const struct dfs_domains of_b = domains_kept(meta, b);
-
-    return of_a.zones != of_b.zones ? of_a.zones > of_b.zones : of_a.hosts > of_b.hosts;
 }
 
 /* A rejected replica is expected to differ. Any other must have been read, and its server not have restarted since. */
@@ -110,33 +93,6 @@ static bool may_go(const struct dfs_meta *meta, const struct meta_comparison *co
     return copy->stays_closed;
 }
 
-/*
- * Divides the present replicas into those that were chosen to stay, and the others. The present plan may differ,
- * because it prefers victims on the fullest server. false: a chosen replica is gone or bad by now, more are wanted, or
- * one has appeared in a better failure domain.
- */
-static bool part(const struct dfs_meta *meta, const struct meta_trim *trim, const struct meta_trim_plan *now,
-                 struct meta_trim_plan *ret_plan)
-{
-    const meta_copy_no *lists[2] = {now->keep, now->victims};
-    const uint32_t counts[2] = {now->keep_count, now->victims_count};
-
-    ret_plan->keep_count = 0;
-    ret_plan->victims_count = 0;
-    for (unsigned list = 0; list < 2; list++) {
-        for (uint32_t i = 0; i < counts[list]; i++) {
-            const meta_copy_no copy = lists[list][i];
-
-            if (!was_chosen(meta, trim, copy))
-                ret_plan->victims[ret_plan->victims_count++] = copy;
-            else
-                ret_plan->keep[ret_plan->keep_count++] = copy;
-        }
-    }
-    return ret_plan->keep_count == trim->keep.count && ret_plan->keep_count == now->keep_count &&
-           !keeps_more_domains(meta, now, ret_plan);
-}
-
 static void order_away(struct dfs_meta *meta, const struct meta_trim *trim, meta_copy_no copy)
 {
     struct meta_node *node = meta_node_at(meta, meta_blockmap_copy(meta->map, copy)->node);
@@ -145,6 +101,7 @@ static void order_away(struct dfs_meta *meta, const struct meta_trim *trim, meta
 
     meta_blockmap_flags(meta->map, copy, META_COPY_EXCESS, 0);
     meta_removal_add_excess(meta, node, &trim->block, &trim->keep);
+    meta_repair_frees(meta->repair, node->index, meta->fair);
     meta->counters.trimmed++;
     dfs_trace_put(&meta->env, &trace);
 }
@@ -162,17 +119,17 @@ static bool are_kept_intact(const struct meta_trim *trim, const struct meta_comp
 static void trim_finish(struct dfs_meta *meta, const struct meta_comparison *comparison, meta_block_no block)
 {
     struct meta_trim *trim = &meta->trims->at[comparison->note];
-    struct meta_trim_plan now;
+    const struct meta_kept_test chosen = {was_chosen, &(struct choice){meta, trim}};
     struct meta_trim_plan plan;
     bool has_trimmed = false;
 
     if (block == 0 || !are_kept_intact(trim, comparison) || meta_deletions_are_held(meta) ||
         meta_blockmap_block(meta->map, block)->queue != META_QUEUE_TRIMMING ||
-        !meta_repair_trim_plan(meta->repair, block, &now) || !part(meta, trim, &now, &plan)) {
+        !meta_repair_trim_plan(meta->repair, block, &chosen, &plan) || plan.keep_count != trim->keep.count) {
         trim_give_up(meta, trim);
         return;
     }
-    DFS_ASSERT(plan.victims_count > 0 && plan.keep_count >= meta_block_wanted(meta->map, block));
+    trim->keep.is_short = plan.keep_count < meta_block_wanted(meta->map, block);
     for (uint32_t i = 0; i < plan.keep_count; i++)
         meta_blockmap_flags(meta->map, plan.keep[i], META_COPY_VERIFIED, 0);
     for (uint32_t i = 0; i < plan.victims_count; i++) {
@@ -206,7 +163,7 @@ static void trim_begin(struct dfs_meta *meta, struct meta_trim *trim, uint32_t s
 {
     struct meta_trim_plan plan;
 
-    if (!meta_repair_trim_plan(meta->repair, block, &plan)) {
+    if (!meta_repair_trim_plan(meta->repair, block, NULL, &plan)) {
         meta_repair_trim_end(meta->repair, block, meta->fair); /* a server is away: later */
         return;
     }

@@ -1,6 +1,7 @@
 #include "core/meta/copies/unfinished.h"
 
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
 #include "core/meta/copies/copymap.h"
 #include "core/meta/copies/deletion.h"
 #include "core/meta/copies/removals.h"
@@ -8,6 +9,9 @@
 #include "core/meta/server/task.h"
 #include "core/meta/state/namespace.h"
 #include "core/meta/state/outcomes.h"
+
+/* A running client finds a new leader and resumes its uploads within this time. */
+#define RESUMPTION_NS (15 * DFS_SECONDS)
 
 struct noted_copy {
     uint64_t incarnation; /* of its data server, which said so */
@@ -54,13 +58,22 @@ static void unfinished_close(struct dfs_meta *meta)
     meta->unfinished = NULL;
 }
 
-/* A client that was cut off too has the time of a lease to come back, as while metadata runs. The second one is for data servers that join late. */
-bool meta_unfinished_may_come_back(const struct dfs_meta *meta)
+static dfs_duration_ns epoch_age(const struct dfs_meta *meta)
 {
     const uint64_t begun_ms = meta_epochs_find(meta->epochs, meta->mark)->ended_ms; /* while it runs: as it began */
 
-    return meta->uploads->resumed > 0 ||
-           meta_served_ms(meta) - begun_ms < 2 * (uint64_t)meta->config.upload_lease_ns / DFS_MILLISECONDS;
+    return (meta_served_ms(meta) - begun_ms) * DFS_MILLISECONDS;
+}
+
+/* A client that was cut off too has the time of a lease to come back, as while metadata runs. The second one is for data servers that join late. */
+bool meta_unfinished_may_come_back(const struct dfs_meta *meta)
+{
+    return meta->uploads->resumed > 0 || epoch_age(meta) < 2 * meta->config.upload_lease_ns;
+}
+
+bool meta_unfinished_have_come_back(const struct dfs_meta *meta)
+{
+    return epoch_age(meta) >= dfs_min(RESUMPTION_NS, 2 * meta->config.upload_lease_ns);
 }
 
 /* An earlier epoch of this journal drew the file id, and its blocks are still kept. */

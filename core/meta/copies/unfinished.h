@@ -31,6 +31,9 @@ void meta_unfinished_bad(struct dfs_meta *meta, const struct meta_node *node, co
 /* Whether any client may still resume an upload of an earlier epoch. */
 bool meta_unfinished_may_come_back(const struct dfs_meta *meta);
 
+/* Whether the clients that are connected have had the time to resume theirs. */
+bool meta_unfinished_have_come_back(const struct dfs_meta *meta);
+
 /* May a client go on with the upload of this file, which an earlier epoch began? */
 bool meta_unfinished_may_go_on(const struct dfs_meta *meta, const struct dfs_id *file);
 

@@ -250,6 +250,7 @@ void meta_evidence_on_heartbeat(struct dfs_meta *meta, struct meta_node *node, u
     struct meta_evidence *evidence = &node->evidence;
 
     evidence->load = load;
+    meta_repair_activity(meta->repair, node->index, load);
     meta_lateness_expire(&node->lateness, meta->fair);
     if (is_settled(node) && meta->fair >= evidence->probe_due)
         probe_routinely(meta, node);

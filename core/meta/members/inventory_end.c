@@ -4,6 +4,7 @@
  */
 #include "core/base/minmax.h"
 #include "core/meta/copies/deletion.h"
+#include "core/meta/copies/rebalance.h"
 #include "core/meta/copies/rejected.h"
 #include "core/meta/copies/removals.h"
 #include "core/meta/copies/scan.h"
@@ -11,6 +12,7 @@
 #include "core/meta/members/members.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
+#include "core/meta/sessions/session.h"
 
 /* The inventory is the state as of change N: what is numbered above it comes on top, without a gap. */
 static bool apply_early(struct dfs_meta *meta, struct meta_node *node, const struct meta_inventory *inventory)
@@ -50,6 +52,9 @@ static void complete(struct dfs_meta *meta, struct meta_node *node)
     meta_member_refresh(meta, node, "inventory_end");
     meta_rejected_resend(meta, node);
     meta_lost_recall(meta);
+    /* Repair has filled other disks in place of the one that was lost, and refills this one only in part. */
+    if (node->is_replacement && node->report.blocks == 0 && meta->map->blocks.count > 0 && meta_may_append(meta))
+        meta_rebalance_set(meta, true);
 }
 
 bool meta_member_scan(struct dfs_meta *meta, struct meta_node *node)

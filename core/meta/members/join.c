@@ -187,6 +187,8 @@ static void admit(struct dfs_meta *meta, struct meta_node *node, struct meta_pee
     const uint64_t replaced_s = tenure->replaces ? tenure->since_s : replaced_at(meta, node);
     /* A drain was meant for the disk that failed. */
     const bool has_new_disk = node != NULL && replaced_s > node->replaced_s && join->journal_seen == 0;
+    const bool follows_loss = node != NULL ? node->state == DFS_NODE_EVICTED || has_new_disk || node->store_away
+                                           : meta->nodes->states[DFS_NODE_EVICTED] > 0;
     const struct meta_r_node record = {
         .number = node == NULL ? (uint16_t)meta->nodes->count : node->index,
         .node = join->node,
@@ -206,13 +208,16 @@ static void admit(struct dfs_meta *meta, struct meta_node *node, struct meta_pee
     DFS_ASSERT(dfs_id_equal(&node->id, &join->node));
     record_server(meta, node, join, replaced_s);
     node->filesystem = join->filesystem;
+    node->disk = join->disk != 0 ? join->disk : join->filesystem;
     meta_room_class_set(&meta->nodes->rooms, node->index, join->is_fast != 0);
     meta_member_begin(meta, node, peer, record.incarnation);
     node->version = peer->version;
+    meta_scan_members(meta);
     node->release = join->release;
     node->has_past = join->journal_seen > 0;
     node->store_away = join->store_lost != 0;
     meta_member_space(meta, node, join->capacity_bytes, join->free_bytes);
+    node->is_replacement = follows_loss && !node->has_past && !node->store_away;
     meta->counters.joins++;
     meta_after_sync(meta, send_joined, &after);
 }

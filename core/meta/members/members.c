@@ -301,7 +301,6 @@ void meta_member_begin(struct dfs_meta *meta, struct meta_node *node, struct met
     meta_member_refresh(meta, node, "join");
     /* Its domains may have changed. The end of its inventory has all of its blocks evaluated. */
     meta_node_locate(meta->nodes, node);
-    meta_repair_domains_changed(meta->repair);
 }
 
 void meta_member_unlinked(struct dfs_meta *meta, struct meta_peer *peer)
@@ -333,6 +332,10 @@ void meta_member_space(struct dfs_meta *meta, struct meta_node *node, uint64_t c
     meta_garbage_note(meta, node);
     if (dfs_keyring_has(&meta->nodes->ring, node->index))
         dfs_keyring_weigh(&meta->nodes->ring, node->index, capacity_bytes);
-    meta_repair_reserve(meta->repair, node->index, reserve, dfs_min(free_bytes, reserve), meta->fair);
-    meta_repair_room(meta->repair, node->index, free_bytes > reserve ? free_bytes - reserve : 0, meta->fair);
+    meta_repair_room(meta->repair, node->index,
+                     (struct meta_room_report){.capacity_bytes = capacity_bytes,
+                                               .reserve_bytes = reserve,
+                                               .free_bytes = free_bytes,
+                                               .rejects_writes = free_bytes == DFS_ROOM_NONE},
+                     meta->fair);
 }

@@ -29,6 +29,7 @@ static dfs_time_ns safety_step(struct dfs_meta *meta)
 
     if (!has_startup_ended)
         return DFS_NEVER;
+    meta_scan_members(meta);
     meta_scan_blocks_begin(meta);
     for (uint32_t i = 0; i < meta->nodes->count; i++) {
         if (meta_nodes_is_early(meta, (uint16_t)i)) /* it stops being a target */

@@ -39,6 +39,7 @@ struct dfs_keyring_position {
 struct dfs_domain {
     uint16_t zone; /* < DFS_ZONES_MAX */
     uint16_t host; /* < DFS_NODES_MAX */
+    uint16_t disk; /* < DFS_NODES_MAX */
 };
 
 /* How many different failure domains some servers are in. */
@@ -74,7 +75,7 @@ void dfs_keyring_locate(struct dfs_keyring *ring, uint16_t index, struct dfs_dom
 /* As they were set last; zeros if they never were. */
 static inline struct dfs_domain dfs_keyring_domain(const struct dfs_keyring *ring, uint16_t index)
 {
-    return index < ring->members_room ? ring->members[index].domain : (struct dfs_domain){0, 0};
+    return index < ring->members_room ? ring->members[index].domain : (struct dfs_domain){};
 }
 
 /* Adds the node under `index` (< DFS_NODES_MAX). Asserts that it is no member. O(p log n). */

@@ -40,7 +40,7 @@ uint64_t dfs_placement_hash(const struct dfs_id *file, uint32_t block_index, uin
 unsigned dfs_placement_gain(const struct dfs_keyring *ring, const uint16_t *nodes, uint32_t count, uint16_t node)
 {
     const struct dfs_domain own = dfs_keyring_domain(ring, node);
-    unsigned gain = DFS_GAINS_ZONE | DFS_GAINS_HOST;
+    unsigned gain = DFS_GAINS_ALL;
 
     for (uint32_t i = 0; i < count; i++) {
         const struct dfs_domain other = dfs_keyring_domain(ring, nodes[i]);
@@ -51,6 +51,8 @@ unsigned dfs_placement_gain(const struct dfs_keyring *ring, const uint16_t *node
             gain &= ~DFS_GAINS_ZONE;
         if (other.host == own.host)
             gain &= ~DFS_GAINS_HOST;
+        if (other.disk == own.disk)
+            gain &= ~DFS_GAINS_DISK;
     }
     return gain;
 }
@@ -172,7 +174,7 @@ static uint32_t search(const struct dfs_keyring *ring, uint64_t hash, uint32_t c
         (void)take(&walk, index, 0);
         walk.members_left -= dfs_keyring_has(ring, index) && !seen_before(&walk.seen, index);
     }
-    for (unsigned gain = (DFS_GAINS_ZONE | DFS_GAINS_HOST) + 1; gain-- > 0;) {
+    for (unsigned gain = DFS_GAINS_ALL + 1; gain-- > 0;) {
         if (rule->rooms != NULL && rule->rooms->fast > 0)
             chosen = take_all(&walk, gain, true, chosen, count, ret_nodes);
         chosen = take_all(&walk, gain, false, chosen, count, ret_nodes);

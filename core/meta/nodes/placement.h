@@ -2,7 +2,7 @@
  * placement.h - chooses the servers for a block.
  *
  * The search goes clockwise from the hash of the block's id over distinct servers. Replicas are spread over as many
- * zones as possible, and then over as many hosts. Pure: the answer depends only on the arguments. Servers are reached
+ * zones as possible, then over as many hosts, and then disks. Pure: the answer depends only on the arguments. Servers are reached
  * through the KeyRing alone.
  */
 #ifndef DFS_CORE_META_NODES_PLACEMENT_H
@@ -27,8 +27,10 @@ struct dfs_placement_rule {
 };
 
 /* What a replica adds to the other replicas of its block, as bits. A higher number is better. */
-#define DFS_GAINS_HOST 1u
-#define DFS_GAINS_ZONE 2u
+#define DFS_GAINS_DISK 1u
+#define DFS_GAINS_HOST 2u
+#define DFS_GAINS_ZONE 4u
+#define DFS_GAINS_ALL 7u
 
 /* The gain of a replica on `node` beside those on `nodes`. If `node` is among them, it is compared with the rest. */
 unsigned dfs_placement_gain(const struct dfs_keyring *ring, const uint16_t *nodes, uint32_t count, uint16_t node);

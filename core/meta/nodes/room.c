@@ -10,6 +10,12 @@
 #define OVERHEAD_BYTES 8192
 #define OVERHEAD_SHARE 64
 
+/* What stays free beside the reserve, in thousandths of the disk. */
+#define KEPT_BY_SPARE 250
+#define KEPT_FROM_SPARE 200
+#define KEPT_BY_OPTIONAL 125
+#define KEPT_BY_NEEDED 50
+
 uint64_t meta_block_file_bytes(uint32_t length_bytes)
 {
     return (uint64_t)length_bytes + length_bytes / OVERHEAD_SHARE + OVERHEAD_BYTES;
@@ -51,14 +57,20 @@ void meta_room_rights_set(struct meta_rooms *rooms, uint16_t index, uint8_t righ
 
 static void firsts_set(struct meta_rooms *rooms, uint64_t filesystem)
 {
-    uint32_t first = rooms->count;
+    struct meta_room *previous = NULL;
 
-    for (uint32_t i = 0; i < rooms->count; i++) {
-        if (rooms->at[i].filesystem != filesystem)
+    for (uint16_t i = 0; i < (uint16_t)rooms->count; i++) {
+        struct meta_room *room = &rooms->at[i];
+
+        if (room->filesystem != filesystem)
             continue;
-        if (first == rooms->count || filesystem == 0)
-            first = i;
-        rooms->at[i].first = (uint16_t)first;
+        room->first = i;
+        room->next = 0;
+        if (previous != NULL && filesystem != 0) {
+            room->first = previous->first;
+            previous->next = i;
+        }
+        previous = room;
     }
 }
 
@@ -89,6 +101,69 @@ void meta_room_filesystem_set(struct meta_rooms *rooms, uint16_t index, uint64_t
     room->filesystem = filesystem;
     firsts_set(rooms, before);
     firsts_set(rooms, filesystem);
+}
+
+static uint64_t less(uint64_t bytes, uint64_t taken)
+{
+    return bytes - dfs_min(bytes, taken);
+}
+
+/* What is free beyond so many thousandths of the disk. Dead bytes in packs count as free. */
+static uint64_t free_beyond(const struct meta_room *room, uint32_t kept)
+{
+    return less(room->free_bytes + room->coming_bytes, room->reported.capacity_bytes / 1000 * kept);
+}
+
+/* Repair can fill a small disk between two reports, so it also counts what it has sent to the file system since. */
+static uint64_t left_beyond(const struct meta_rooms *rooms, const struct meta_room *room, uint32_t kept)
+{
+    uint64_t left = free_beyond(room, kept);
+
+    for (const struct meta_room *at = &rooms->at[room->first];; at = &rooms->at[at->next]) {
+        left = less(left, at->reserved_bytes + at->copied_bytes);
+        if (at->next == 0)
+            return dfs_min(left, less(room->free_bytes, room->reserved_bytes));
+    }
+}
+
+uint64_t meta_room_for(const struct meta_rooms *rooms, uint16_t index, enum meta_use use)
+{
+    const struct meta_room *room = &rooms->at[index];
+
+    DFS_ASSERT(index < rooms->count);
+    switch (use) {
+    case META_USE_SPARE:
+        return left_beyond(rooms, room, KEPT_BY_SPARE);
+    case META_USE_OPTIONAL:
+        return left_beyond(rooms, room, KEPT_BY_OPTIONAL);
+    case META_USE_NEEDED:
+        return left_beyond(rooms, room, KEPT_BY_NEEDED);
+    case META_USE_VITAL:
+        return less(room->free_bytes, room->reserved_bytes);
+    case META_USE_CODING:
+        return less(room->reported.free_bytes, room->reserved_bytes + room->reported.reserve_bytes / 2);
+    case META_USE_CODING_BESIDE:
+        return less(room->reported.free_bytes, room->reserved_bytes);
+    case META_USE_NONE:
+    case META_USES:
+        break;
+    }
+    return 0;
+}
+
+void meta_room_report(struct meta_rooms *rooms, uint16_t index, struct meta_room_report space)
+{
+    struct meta_room *room = meta_room_need(rooms, index);
+
+    room->reported = space;
+    room->free_bytes = less(space.free_bytes, space.reserve_bytes);
+    room->copied_bytes = 0;
+    room->is_filling = !space.rejects_writes && free_beyond(room, KEPT_FROM_SPARE) == 0;
+}
+
+bool meta_room_was_full(const struct meta_rooms *rooms, uint16_t index)
+{
+    return rooms->at[index].is_filling && free_beyond(&rooms->at[index], KEPT_BY_NEEDED) == 0;
 }
 
 void meta_room_reserve(struct meta_rooms *rooms, uint16_t index, uint32_t bytes)
@@ -180,6 +255,20 @@ uint64_t meta_rooms_free(const struct meta_rooms *rooms, const bool *absent)
     struct space *spaces = spaces_of(rooms, absent);
     const uint64_t bytes = taken_of(spaces, rooms->count, UINT64_MAX);
 
+    dfs_free(spaces);
+    return bytes;
+}
+
+uint64_t meta_rooms_for_repair(const struct meta_rooms *rooms, const bool *absent)
+{
+    struct space *spaces = spaces_of(rooms, absent);
+    uint64_t bytes = 0;
+
+    for (uint32_t i = 0; i < rooms->count; i++) {
+        const uint64_t kept = rooms->at[i].reported.capacity_bytes / 1000 * KEPT_BY_NEEDED;
+
+        bytes = saturated_sum(bytes, less(spaces[i].free_bytes, kept));
+    }
     dfs_free(spaces);
     return bytes;
 }

@@ -23,15 +23,41 @@ enum meta_verdict { META_FIT, META_SLOW, META_UNFIT };
 /* UNCERTAIN: the server can be read, but it is drained, or its inventory is not complete. */
 enum meta_reads { META_READS_NONE, META_READS_UNCERTAIN, META_READS_FULL };
 
+/* Why a piece is stored (copies/risk.h), which decides how full it may make a disk. The figures are for the default
+ * reserve. */
+enum meta_use : uint8_t {
+    META_USE_NONE,          /* it would not help */
+    META_USE_SPARE,         /* 70% */
+    META_USE_OPTIONAL,      /* 82.5%, which is below SERVER_NEARLY_FULL: another storage class or form */
+    META_USE_NEEDED,        /* 90%, so that writes continue after a repair */
+    META_USE_VITAL,         /* 95%, like a write: a second replica, or one that takes the space of another */
+    META_USE_CODING,        /* half of the reserve too, or full clusters could convert nothing */
+    META_USE_CODING_BESIDE, /* all of it, beside a replica of the block */
+    META_USES
+};
+
+/* As a data server reports it. */
+struct meta_room_report {
+    uint64_t capacity_bytes;
+    uint64_t reserve_bytes;
+    uint64_t free_bytes; /* including the reserve */
+    bool rejects_writes;
+};
+
 struct meta_room {
+    struct meta_room_report reported;
     uint64_t free_bytes;
-    uint64_t reserved_bytes; /* of these, for copies under way to it */
-    uint64_t coming_bytes;   /* what rewrites of its packs will add to free_bytes */
-    uint64_t reserve_bytes;  /* the size of the reserve, and how much of it is free */
-    uint64_t reserve_free_bytes;
-    uint64_t filesystem; /* equal for servers that report the same free space; 0: its space is its own */
-    uint16_t first;      /* the lowest index of the servers on that file system */
-    bool is_fast;        /* its storage class */
+    uint64_t reserved_bytes;           /* of these, for copies under way to it */
+    uint64_t coming_bytes;             /* what rewrites of its packs will add to free_bytes */
+    uint64_t copied_bytes;             /* by repair, since the report */
+    uint32_t awaited_bytes[META_USES]; /* the shortest block that repair has no other place for; 0: none */
+    uint64_t freeing_until;            /* fair time: until then, trims are about to free space */
+    uint64_t filesystem;               /* equal for servers that report the same free space; 0: its space is its own */
+    uint16_t first;                    /* the lowest index of the servers on that file system */
+    uint16_t next;                     /* the next higher one; 0: none */
+    bool is_fast;                      /* its storage class */
+    bool is_member;                    /* it is meant to stay, whether it is present or not */
+    bool is_filling;                   /* over 75% full, so that spare pieces yield */
     uint8_t rights;
     uint8_t fitness; /* enum meta_verdict */
     uint8_t reads;   /* enum meta_reads */
@@ -89,14 +115,20 @@ static inline bool meta_room_fits(const struct meta_rooms *rooms, uint16_t index
 /* More than a new block takes on a disk, with the header, checksums and rounding of its file. */
 uint64_t meta_block_file_bytes(uint32_t length_bytes);
 
-/* The bytes that are left for shards. These may use half of the reserve, and all of it beside a replica of their block. */
-static inline uint64_t meta_room_for_shards(const struct meta_room *room, bool has_replica)
-{
-    const uint64_t kept = room->reserved_bytes + (has_replica ? 0 : room->reserve_bytes / 2);
-    const uint64_t free_bytes = room->free_bytes + room->reserve_free_bytes;
+/* The bytes that are left for this use. */
+uint64_t meta_room_for(const struct meta_rooms *rooms, uint16_t index, enum meta_use use);
 
-    return free_bytes > kept ? free_bytes - kept : 0;
+void meta_room_report(struct meta_rooms *rooms, uint16_t index, struct meta_room_report space);
+
+/* The server accepts no blocks, for a reason other than a full disk. */
+static inline bool meta_room_is_absent(const struct meta_rooms *rooms, uint16_t index)
+{
+    return (meta_room_rights(rooms, index) & META_RIGHT_TARGET) == 0 || rooms->at[index].fitness == META_UNFIT ||
+           rooms->at[index].reported.rejects_writes;
 }
+
+/* Whether its last report left no room for needed copies. false if there was none. */
+bool meta_room_was_full(const struct meta_rooms *rooms, uint16_t index);
 
 /* Reserves bytes for a copy that begins, and gives them back when it ends. */
 void meta_room_reserve(struct meta_rooms *rooms, uint16_t index, uint32_t bytes);
@@ -105,6 +137,9 @@ void meta_room_release(struct meta_rooms *rooms, uint16_t index, uint32_t bytes)
 /* The free and coming bytes of the servers that take blocks, without those that are `absent` (by index). A file system
  * counts once. */
 uint64_t meta_rooms_free(const struct meta_rooms *rooms, const bool *absent);
+
+/* What needed copies could still take of that. */
+uint64_t meta_rooms_for_repair(const struct meta_rooms *rooms, const bool *absent);
 
 /* How many bytes could still be stored on the servers that take blocks, with `copies` of each on different ones. The
  * replicas are spread over the failure domains of `ring` as placement.h spreads them. */

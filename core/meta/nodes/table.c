@@ -186,21 +186,27 @@ bool meta_nodes_share_host(const struct meta_node *a, const struct meta_node *b)
     return memcmp(a->addr.ip, b->addr.ip, sizeof a->addr.ip) == 0;
 }
 
-/* That of another server on the same host, or one that no other server has. So addresses may change for ever. */
-static uint16_t host_number(const struct meta_nodes *nodes, const struct meta_node *node)
+static bool share_disk(const struct meta_node *a, const struct meta_node *b)
+{
+    return a->disk != 0 && a->disk == b->disk;
+}
+
+/* That of another server on the same host or disk, or one that no other server has. So addresses may change for ever. */
+static uint16_t shared_number(const struct meta_nodes *nodes, const struct meta_node *node, bool is_of_disk)
 {
     bool is_used[DFS_NODES_MAX] = {false};
     uint16_t number = 0;
 
     for (uint32_t i = 0; i < nodes->count; i++) {
         const struct meta_node *other = nodes->by_index[i];
-        const uint16_t host = dfs_keyring_domain(&nodes->ring, other->index).host;
+        const struct dfs_domain domain = dfs_keyring_domain(&nodes->ring, other->index);
+        const uint16_t taken = is_of_disk ? domain.disk : domain.host;
 
         if (other == node || !other->is_located)
             continue;
-        if (meta_nodes_share_host(node, other))
-            return host;
-        is_used[host] = true;
+        if (is_of_disk ? share_disk(node, other) : meta_nodes_share_host(node, other))
+            return taken;
+        is_used[taken] = true;
     }
     while (is_used[number])
         number++;
@@ -209,7 +215,9 @@ static uint16_t host_number(const struct meta_nodes *nodes, const struct meta_no
 
 void meta_node_locate(struct meta_nodes *nodes, struct meta_node *node)
 {
-    const struct dfs_domain domain = {.zone = zone_number(nodes, node), .host = host_number(nodes, node)};
+    const struct dfs_domain domain = {.zone = zone_number(nodes, node),
+                                      .host = shared_number(nodes, node, false),
+                                      .disk = shared_number(nodes, node, true)};
 
     dfs_keyring_locate(&nodes->ring, node->index, domain);
     meta_room_filesystem_set(&nodes->rooms, node->index, node->filesystem);

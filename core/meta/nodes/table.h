@@ -75,6 +75,7 @@ struct meta_node {
     uint64_t away_wall_ms;  /* the same by the wall clock, until this server leads */
     bool is_early;          /* of this incarnation; see meta_nodes_is_early */
     bool has_past;          /* it had followed a journal before it joined: an empty store has not */
+    bool is_replacement;    /* it has joined with an empty store, after a disk was lost */
     bool udp_blocked;       /* evicted while its connection worked, and no heartbeat came since */
     bool store_away;        /* it joined without its store, which may come back with all copies */
 
@@ -84,6 +85,7 @@ struct meta_node {
     char host[DFS_HOST_NAME_BYTES_MAX + 1]; /* "": the IP address of `addr` names the host */
     /* From its last JOIN since this start. */
     uint64_t filesystem; /* room.h */
+    uint64_t disk;       /* equal for servers that fail together, even if each has its own capacity; 0: not known */
     bool is_located;     /* the ring and the rooms know its domains and its file system */
     uint64_t capacity_bytes;
     uint64_t free_bytes;

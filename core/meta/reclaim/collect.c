@@ -5,6 +5,7 @@
 #include "core/meta/copies/garbage.h"
 #include "core/meta/copies/packing.h"
 #include "core/meta/copies/repair.h"
+#include "core/meta/copies/unfinished.h"
 #include "core/meta/reclaim/limits.h"
 #include "core/meta/sessions/session.h"
 
@@ -12,14 +13,6 @@
 
 /* Finding orphans takes a new inventory. Unless something waits, that must free this part of the disk. */
 #define WORTHWHILE_PART 100
-
-/* The longest block that a write or a repair has no room for; 0: there is none. */
-static uint32_t waiting_bytes(const struct dfs_meta *meta)
-{
-    const struct meta_block *unplaced = meta_limit_unplaced(meta);
-
-    return (uint32_t)dfs_max(meta->reclaim->waiting_bytes, unplaced != NULL ? unplaced->length_bytes : 0);
-}
 
 /* The servers on one file system may each need room for a replica of the same block. */
 static bool is_full_for(const struct dfs_meta *meta, const struct meta_node *node, uint32_t length_bytes)
@@ -30,13 +23,22 @@ static bool is_full_for(const struct dfs_meta *meta, const struct meta_node *nod
     return length_bytes > 0 && room->free_bytes < room->reserved_bytes + replicas * meta_block_file_bytes(length_bytes);
 }
 
+static bool holds_up_repair(const struct dfs_meta *meta, const struct meta_node *node)
+{
+    const uint32_t *awaited = meta->nodes->rooms.at[node->index].awaited_bytes;
+    const uint32_t resting =
+        meta->repair->queues[META_QUEUE_UNPLACED].count + meta->repair->queues[META_QUEUE_CROWDED].count;
+
+    return resting > 0 && (awaited[META_USE_NEEDED] > 0 || awaited[META_USE_VITAL] > 0);
+}
+
 void meta_collect_step(struct dfs_meta *meta)
 {
     struct meta_reclaim *reclaim = meta->reclaim;
 
     if (meta->now < reclaim->collect_at)
         return;
-    const uint32_t length_bytes = waiting_bytes(meta);
+    const uint32_t length_bytes = reclaim->waiting_bytes;
 
     reclaim->collect_at = meta->now + PAUSE_NS;
     reclaim->waiting_bytes = 0;
@@ -45,8 +47,9 @@ void meta_collect_step(struct dfs_meta *meta)
 
         if (meta_ack_is_absent(meta, node->index))
             continue;
-        const bool is_full = is_full_for(meta, node, length_bytes);
+        const bool is_full = is_full_for(meta, node, length_bytes) || holds_up_repair(meta, node);
         const bool is_crowded =
+            !meta_unfinished_may_come_back(meta) &&
             meta_limit_lacks_headroom(meta, node, meta->nodes->rooms.at[i].coming_bytes) &&
             meta_garbage_orphans(meta, node, META_GARBAGE_NOW) > node->capacity_bytes / WORTHWHILE_PART;
 

@@ -4,11 +4,11 @@
 #include "core/base/minmax.h"
 #include "core/meta/copies/ack.h"
 #include "core/meta/copies/garbage.h"
+#include "core/meta/copies/rebalance.h"
 #include "core/meta/copies/removals.h"
 #include "core/meta/copies/repair.h"
 #include "core/meta/copies/scan.h"
 #include "core/meta/nodes/table.h"
-#include "core/meta/copies/stripe.h"
 
 #include <stdlib.h>
 
@@ -139,13 +139,6 @@ bool meta_limit_lacks_headroom(const struct dfs_meta *meta, const struct meta_no
            percent_of(node->capacity_bytes - reserve, HEADROOM_MIN_PERCENT);
 }
 
-const struct meta_block *meta_limit_unplaced(const struct dfs_meta *meta)
-{
-    const meta_block_no first = meta->repair->queues[META_QUEUE_UNPLACED].first;
-
-    return first != 0 && meta_block_lacks_room(meta->repair, first) ? meta_blockmap_block(meta->map, first) : NULL;
-}
-
 static bool is_writable(const struct dfs_meta *meta, const struct meta_node *node)
 {
     return (meta_room_rights(&meta->nodes->rooms, node->index) & META_RIGHT_TARGET) != 0 &&
@@ -225,24 +218,26 @@ static void find_headroom(const struct dfs_meta *meta, struct meta_exceeded *exc
     drop_if_met(exceeded, true);
 }
 
-/* Only heartbeats count here, and not a client's word that a server is full. `repaired` 0: the block is new. */
-static void find_full(const struct dfs_meta *meta, struct meta_exceeded *exceeded, struct meta_limit wanted,
-                      uint32_t length_bytes, meta_block_no repaired)
+/* Only heartbeats count here, and not a client's word that a server is full. */
+static void find_full(const struct dfs_meta *meta, struct meta_exceeded *exceeded, struct meta_limit wanted)
 {
     struct meta_limit *limit = add(exceeded, wanted, meta->nodes->count);
-    const meta_total file_bytes = meta_block_file_bytes(length_bytes);
     uint64_t *garbage = meta_garbage_survey(meta, META_GARBAGE_NOW);
     const bool needs_unfit = meta_shortage_servers(meta) < limit->wanted;
 
     for (uint32_t i = 0; i < meta->nodes->count; i++) {
         const struct meta_node *node = meta->nodes->by_index[i];
 
-        if (!is_writable(meta, node) || (!needs_unfit && meta_ack_is_absent(meta, node->index)) ||
-            (repaired != 0 && !meta_block_is_absent_from(meta->repair, repaired, node->index)))
+        if (!is_writable(meta, node) || (!needs_unfit && meta_ack_is_absent(meta, node->index)))
             continue;
         const struct meta_room *room = &meta->nodes->rooms.at[i];
+        const uint32_t length_bytes =
+            limit->key.kind == META_LIMIT_REPAIR ? room->awaited_bytes[META_USE_VITAL] : meta->reclaim->block_bytes;
+        const meta_total file_bytes = meta_block_file_bytes(length_bytes);
         struct meta_gauge *gauge = &limit->gauges[room->first];
 
+        if (length_bytes == 0 && limit->key.kind == META_LIMIT_REPAIR)
+            continue;
         gauge->servers += gauge->servers < limit->wanted;
         gauge->need = gauge->servers * file_bytes + meta_node_reserve(meta, node) + room->reserved_bytes -
                       node->free_bytes - garbage[room->first];
@@ -252,10 +247,34 @@ static void find_full(const struct dfs_meta *meta, struct meta_exceeded *exceede
     drop_if_met(exceeded, false);
 }
 
+/* After a failure, and while blocks are being moved, it is copies that fill the disks. They do not take the trash. */
+static bool is_settled(const struct dfs_meta *meta)
+{
+    const struct meta_repair *repair = meta->repair;
+    const uint32_t surplus = repair->queues[META_QUEUE_EXCESS].count + repair->queues[META_QUEUE_MOVED].count +
+                             repair->queues[META_QUEUE_TRIMMING].count;
+
+    for (uint16_t i = 0; i < (uint16_t)repair->rooms->count; i++) {
+        if (repair->rooms->at[i].is_member && meta_room_is_absent(repair->rooms, i))
+            return false;
+    }
+    return repair->running + surplus == 0 && !meta_rebalance_runs(meta) && !meta_scans_are_running(meta);
+}
+
+/* Only a block that is down to one replica may take the trash. */
+static bool lacks_vital_room(const struct dfs_meta *meta)
+{
+    const struct meta_rooms *rooms = &meta->nodes->rooms;
+    bool is_awaited = false;
+
+    for (uint32_t i = 0; i < rooms->count; i++)
+        is_awaited |= rooms->at[i].awaited_bytes[META_USE_VITAL] > 0;
+    return is_awaited && meta->repair->one_copy > 0 && meta->repair->queues[META_QUEUE_UNPLACED].count > 0;
+}
+
 static void find_disks(struct dfs_meta *meta, struct meta_exceeded *exceeded, bool is_routine)
 {
     struct meta_reclaim *reclaim = meta->reclaim;
-    const struct meta_block *unplaced = meta_limit_unplaced(meta);
     const struct meta_limit write = {.key.kind = META_LIMIT_DISKS,
                                      .shortage = &reclaim->disks,
                                      .trash = meta_trash_listed_bytes(meta),
@@ -263,19 +282,18 @@ static void find_disks(struct dfs_meta *meta, struct meta_exceeded *exceeded, bo
                                      .wanted = reclaim->block_servers};
 
     if (take_up(meta, &reclaim->disks))
-        find_full(meta, exceeded, write, reclaim->block_bytes, 0);
+        find_full(meta, exceeded, write);
     if (meta_shortage_is_freeing(meta, &reclaim->disks) || write.trash == 0)
         return;
-    if (is_routine) {
+    if (is_routine && is_settled(meta)) {
         uint64_t *garbage = meta_garbage_survey(meta, META_GARBAGE_LATER);
 
         find_filling(meta, exceeded, garbage);
         find_headroom(meta, exceeded, garbage);
         dfs_free(garbage);
     }
-    if (unplaced != NULL)
-        find_full(meta, exceeded, (struct meta_limit){.key.kind = META_LIMIT_REPAIR, .wanted = 1},
-                  unplaced->length_bytes, meta->repair->queues[META_QUEUE_UNPLACED].first);
+    if (lacks_vital_room(meta))
+        find_full(meta, exceeded, (struct meta_limit){.key.kind = META_LIMIT_REPAIR, .wanted = 1});
 }
 
 /* All -------------------------------------------------------------------------------------------------------------- */

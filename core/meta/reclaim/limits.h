@@ -59,9 +59,6 @@ bool meta_reclaim_is_routine(const struct dfs_meta *meta);
 /* Whether the disk is about to be nearly full, even with this much more free space. */
 bool meta_limit_lacks_headroom(const struct dfs_meta *meta, const struct meta_node *node, uint64_t coming_bytes);
 
-/* The first block for which repair has a server but no space, or NULL. */
-const struct meta_block *meta_limit_unplaced(const struct dfs_meta *meta);
-
 /* Takes up the waiting writes. O(quotas + accounts + data servers). */
 struct meta_exceeded meta_exceeded_find(struct dfs_meta *meta);
 void meta_exceeded_close(struct meta_exceeded *exceeded);

@@ -18,7 +18,7 @@ enum meta_limit_kind {
     META_LIMIT_QUOTA_FILES,
     META_LIMIT_DISKS_SOON, /* a disk is 80% full */
     META_LIMIT_HEADROOM,   /* it is about to be nearly full */
-    META_LIMIT_REPAIR,     /* a replica finds no space */
+    META_LIMIT_REPAIR,     /* a second replica finds no space */
     META_LIMIT_DISKS,      /* a write finds none */
     META_LIMIT_OVERWRITES  /* thinning (thin.h), which needs no round */
 };

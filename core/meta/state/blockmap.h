@@ -124,7 +124,7 @@ struct meta_stripe {
     bool is_disputed;             /* a proof has failed, and no shard is known to be the cause */
 
     /* Of copies/stripe.h, as of the block's last evaluation. */
-    uint8_t live; /* the priority of its repair, as a number of replicas; 0: nothing can be made of what is left */
+    bool can_be_made : 1;  /* a replica or four shards are left */
     bool has_replicas : 1; /* as many as its file wants */
     bool has_shards : 1;   /* all six */
     bool wants_replicas : 1;

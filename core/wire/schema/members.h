@@ -20,6 +20,7 @@
  * what people call this server. host: its failure domain below the zone; empty: the IP
  * address of `addr`.
  * filesystem: equal for data servers that report the same free space; 0: its space is its own, or that is not known.
+ * disk: as filesystem, but also set by a server with a configured capacity.
  * release: see core/wire/release.h. http: see core/meta/targets.h.
  * Answered by JOINED_2 or by STATUS; of these only SUPERSEDED and DFS_REASON_REMOVED end the data server. */
 #define DFS_FIELDS_M_JOIN_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
@@ -28,7 +29,7 @@
     DFS_U64(NUM, S, capacity_bytes) DFS_U64(NUM, S, free_bytes) DFS_U64(NUM, S, journal_seen) \
     DFS_U64(NUM, S, mark_seen) DFS_BOOL(NUM, S, store_lost) DFS_BOOL(NUM, S, accept) DFS_U64(NUM, S, incarnation) \
     TEXT(S, name, DFS_SERVER_NAME_BYTES_MAX) TEXT(S, host, DFS_HOST_NAME_BYTES_MAX) DFS_U64(NUM, S, filesystem) \
-    DFS_U32(NUM, S, release) ADDR(S, http) DFS_BOOL(NUM, S, is_fast)
+    DFS_U32(NUM, S, release) ADDR(S, http) DFS_BOOL(NUM, S, is_fast) DFS_U64(NUM, S, disk)
 #define DFS_FIELDS_M_JOINED(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, incarnation) \
     DFS_U64(NUM, S, epoch) \

@@ -121,6 +121,19 @@ static bool is_recent(const struct dfs_meta *meta, dfs_time_ns at)
     return at != 0 && meta->now - at <= SURVEY_NS + meta->stall.total_ns;
 }
 
+/* The survey may have begun before the failure. */
+static bool lacks_member(const struct dfs_meta *meta)
+{
+    for (uint32_t i = 0; i < meta->nodes->count; i++) {
+        const struct meta_node *node = meta->nodes->by_index[i];
+
+        if (node->state == DFS_NODE_EVICTED && !node->forgotten && !node->member.draining &&
+            meta->fair - node->absence.gone_at > SURVEY_NS)
+            return true;
+    }
+    return false;
+}
+
 static const char *judge_cause(const struct view *view)
 {
     const struct dfs_meta *meta = view->meta;
@@ -139,6 +152,8 @@ static const char *judge_cause(const struct view *view)
     if (lacks_servers && lacks_blocks && !is_for_write(kind) && kind != META_LIMIT_REPAIR &&
         !(kind == META_LIMIT_DIRECTORY && was_full))
         return "while a missing server made blocks unreadable, and not for a write or repair";
+    if (lacks_member(meta) && (kind == META_LIMIT_DISKS_SOON || kind == META_LIMIT_HEADROOM))
+        return "for the space that a failure had taken, although no write waited";
     return NULL;
 }
 
@@ -276,7 +291,7 @@ static bool is_exceeded(const struct view *view)
     if (kind == META_LIMIT_HEADROOM)
         return smallest_tight_disk(meta) > 0;
     if (kind == META_LIMIT_REPAIR)
-        return meta->repair->queues[META_QUEUE_UNPLACED].count > 0;
+        return meta->repair->queues[META_QUEUE_UNPLACED].count > 0 && meta->repair->one_copy > 0;
     for (uint32_t i = 0; i < meta->nodes->count; i++) {
         if (meta->nodes->by_index[i]->free_bytes <= meta->nodes->by_index[i]->capacity_bytes / 5)
             return true;

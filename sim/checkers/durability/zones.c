@@ -19,7 +19,7 @@
 #define CALM_INTERVALS 4
 
 /* Misplaced blocks count as abandoned when no copy was ordered for this time. To that come the intervals for which safe
- * mode lasts, those for which metadata pauses between two passes, and the time of one block at rebalance_bandwidth. */
+ * mode lasts, and those of a back-off. */
 #define ABANDONED_NS (30 * DFS_SECONDS)
 #define ABANDONED_INTERVALS 20
 
@@ -45,7 +45,6 @@ struct eligible {
 struct misplaced {
     struct eligible eligible;
     uint64_t count;
-    uint32_t longest_bytes;
     const char *path; /* of the first one, and the level on which it is misplaced */
     enum level level;
     struct sim_run *run;
@@ -206,8 +205,6 @@ static void scan_block(void *arg, const struct sim_version *version, const struc
             found->path = version->path;
             found->level = level;
         }
-        if (block->length_bytes > found->longest_bytes)
-            found->longest_bytes = block->length_bytes;
         return;
     }
 }
@@ -222,15 +219,12 @@ static void scan(struct sim_run *run, struct state *state)
     state->misplaced = found;
 }
 
-static dfs_duration_ns patience(const struct sim_run *run, const struct state *state)
+static dfs_duration_ns patience(const struct sim_run *run)
 {
     const struct dfs_settings *settings = &run->cluster->options.settings;
-    const struct dfs_meta_config *leader = dfs_meta_config_of(sim_cluster_meta(run->cluster));
 
-    return ABANDONED_NS +
-           (dfs_duration_ns)((ABANDONED_INTERVALS + settings->brake_release_intervals) *
-                             settings->heartbeat_interval_ns) +
-           state->misplaced.longest_bytes * DFS_SECONDS / leader->rebalance_bandwidth_bytes_per_s;
+    return ABANDONED_NS + (dfs_duration_ns)((ABANDONED_INTERVALS + settings->brake_release_intervals) *
+                                            settings->heartbeat_interval_ns);
 }
 
 /* Moving is slow by design, so it need not end within `settle`. But it must not stop. */
@@ -245,7 +239,7 @@ static bool at_rest(struct sim_run *run, void *arg, char *why, size_t room)
         return true;
     if (now >= state->scan_at) {
         scan(run, state);
-        state->is_abandoned = state->misplaced.count > 0 && now - state->moved_at >= patience(run, state);
+        state->is_abandoned = state->misplaced.count > 0 && now - state->moved_at >= patience(run);
         if (state->misplaced.count == 0 || state->is_abandoned)
             return true;
         state->scan_at = now + SCAN_AGAIN_NS;

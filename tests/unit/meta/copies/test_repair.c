@@ -53,6 +53,11 @@ static void on_overdue(void *ctx, const struct meta_copying *copying)
     w.overdue++;
 }
 
+static void set_room(uint16_t node, uint64_t free_bytes)
+{
+    meta_repair_room(&w.repair, node, (struct meta_room_report){.free_bytes = free_bytes}, w.now);
+}
+
 /* One node for each letter, which is its zone. */
 static void world_init(const char *zones, const struct meta_repair_policy *policy)
 {
@@ -69,8 +74,10 @@ static void world_init(const char *zones, const struct meta_repair_policy *polic
         dfs_keyring_locate(&w.ring, i, (struct dfs_domain){.zone = (uint16_t)(zones[i] - 'a'), .host = i});
         dfs_keyring_add(&w.ring, i, &id, 1000);
         meta_repair_rights(&w.repair, i, ALL, w.now);
-        meta_repair_room(&w.repair, i, ROOM, w.now);
+        set_room(i, ROOM);
+        w.rooms.at[i].is_member = true;
     }
+    (void)meta_repair_members_changed(&w.repair, true);
     meta_repair_settle(&w.repair);
 }
 
@@ -262,7 +269,7 @@ static void a_copy_that_does_not_open_is_the_first_surplus_one(void **state)
         const meta_block_no no = block("0123", 3);
 
         mark_closed(no, node);
-        assert_true(meta_repair_trim_plan(&w.repair, no, &plan));
+        assert_true(meta_repair_trim_plan(&w.repair, no, NULL, &plan));
         assert_int_equal(meta_blockmap_copy(&w.map, plan.victims[0])->node, node);
         world_close();
     }
@@ -384,7 +391,7 @@ static void copies_under_way_count_against_the_free_room(void **state)
 
     (void)state;
     world_init("aaa", &plain);
-    meta_repair_room(&w.repair, 2, 2 * LENGTH - 1, w.now);
+    set_room(2, 2 * LENGTH - 1);
     look(block("01", 3), META_REPAIR_NEWS);
     look(block("01", 3), META_REPAIR_NEWS);
     (void)next_copy();
@@ -430,7 +437,7 @@ static void repair_grace_delays_all_but_blocks_with_one_copy(void **state)
     node_goes(2);
     assert_int_equal(queue_of(again), META_QUEUE_GRACE);
     node_goes(3);
-    assert_int_equal(queue_of(again), META_QUEUE_READY_1);
+    assert_int_equal(queue_of(again), META_QUEUE_READY_DISK);
     world_close();
 }
 
@@ -705,7 +712,7 @@ static void no_copy_counts_as_missing_before_the_end_of_the_warm_up(void **state
     meta_repair_settle(&w.repair);
     meta_repair_away(&w.repair, w.now + 7777);
     look(no, META_REPAIR_ABSENT);
-    assert_int_equal(queue_of(no), META_QUEUE_READY_1); /* still urgent */
+    assert_int_equal(queue_of(no), META_QUEUE_READY_DISK); /* still urgent */
     const meta_block_no two = block("01", 3);
 
     look(two, META_REPAIR_ABSENT);
@@ -713,7 +720,7 @@ static void no_copy_counts_as_missing_before_the_end_of_the_warm_up(void **state
     assert_int_equal(meta_repair_deadline(&w.repair), w.now + 7777);
     meta_repair_away(&w.repair, 0); /* the node came back, so nothing holds the blocks */
     meta_repair_tick(&w.repair, w.now);
-    assert_int_equal(queue_of(two), META_QUEUE_READY_2);
+    assert_int_equal(queue_of(two), META_QUEUE_READY_DISKS);
     world_close();
 }
 
@@ -779,10 +786,10 @@ static void trim_plans(void **state)
         for (const char *at = rows[i].flaps; *at != '\0'; at++)
             meta_repair_flaps(&w.repair, (uint16_t)(*at - '0'), 2);
         for (const char *at = rows[i].full; *at != '\0'; at++)
-            meta_repair_room(&w.repair, (uint16_t)(*at - '0'), 5, w.now);
+            set_room((uint16_t)(*at - '0'), 5);
         no = block(rows[i].copies, rows[i].wanted);
         look(no, META_REPAIR_NEWS);
-        assert_int_equal(meta_repair_trim_plan(&w.repair, no, &plan), rows[i].victims != NULL);
+        assert_int_equal(meta_repair_trim_plan(&w.repair, no, NULL, &plan), rows[i].victims != NULL);
         if (rows[i].victims != NULL) {
             assert_int_equal(plan.keep_count, rows[i].wanted);
             assert_int_equal(plan.keep_count + plan.victims_count + strlen(rows[i].away), strlen(rows[i].copies));

@@ -200,7 +200,7 @@ static void members_on_hosts(const char *places)
     for (uint16_t i = 0; *places != '\0'; i++, places += 2) {
         const struct dfs_id id = {{1, (uint8_t)i}};
 
-        dfs_keyring_locate(&ring, i, (struct dfs_domain){(uint16_t)(places[0] - 'a'), (uint16_t)(places[1] - '0')});
+        dfs_keyring_locate(&ring, i, (struct dfs_domain){(uint16_t)(places[0] - 'a'), (uint16_t)(places[1] - '0'), i});
         dfs_keyring_add(&ring, i, &id, 1000);
     }
     allowed = UINT64_MAX;
