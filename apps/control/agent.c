@@ -15,6 +15,7 @@
 #include "apps/control/listener.h"
 #include "apps/control/obstacles.h"
 #include "apps/control/peer_ports.h"
+#include "apps/control/replacement.h"
 #include "apps/control/restored.h"
 #include "apps/control/search.h"
 #include "apps/control/servers.h"
@@ -433,6 +434,7 @@ static unsigned reconcile(struct agent *agent)
     if (agent->is_removed || agent->own < 0)
         return QUIET_MS;
     tend_etcd(agent);
+    (void)report(agent, REPLACEMENT, replacement_tend(&agent->etcd, local, hosts, agent->own, &agent->why));
     if (agent->etcd.pid != 0)
         (void)report(agent, SPACE, coordinator_free_space(local, hosts, agent->own, &agent->why));
     if (control_is(&hosts->at[agent->own], DFS_HOST_JOINING))

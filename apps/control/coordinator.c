@@ -18,6 +18,7 @@ static const struct {
     [CONTROL_HAND_OVER] = {"move the metadata leadership away from ", true},
     [CONTROL_LEAD_ETCD] = {"move etcd's leadership to ", true},
     [CONTROL_REMOVE_MEMBER] = {"remove the etcd member of ", true},
+    [CONTROL_KEEP_MEMBER] = {"keep the recovered etcd member of ", true},
     [CONTROL_REMOVE_STRAY] = {"remove an etcd learner that belongs to no control host", false},
     [CONTROL_DROP_HOST] = {"revoke the control host ", true},
     [CONTROL_ADD_LEARNER] = {"add an etcd learner for ", true},
@@ -73,8 +74,12 @@ static enum dfs_status carry_out(const struct control_local *local, const struct
         break;
     case CONTROL_RECORD_MEMBER:
         host->member = members->at[step.host].id;
-        host->flags =
-            (host->flags & ~CONTROL_HOST_VOTER) | (members->at[step.host].is_learner ? 0 : CONTROL_HOST_VOTER);
+        host->flags &= ~CONTROL_HOST_VOTER;
+        if (host->member != 0 && !members->at[step.host].is_learner)
+            host->flags |= CONTROL_HOST_VOTER;
+        break;
+    case CONTROL_KEEP_MEMBER:
+        host->flags &= ~CONTROL_HOST_REPLACING;
         break;
     case CONTROL_COMMIT:
         next.flags |= CONTROL_COMMITTED;

@@ -1,5 +1,6 @@
 #include "apps/control/etcd_process.h"
 
+#include "apps/common/control/call.h"
 #include "apps/common/control/plan.h"
 #include "apps/common/os/file.h"
 #include "apps/common/own_address.h"
@@ -18,6 +19,9 @@
 
 #define RESTART_NS (3 * DFS_SECONDS)
 #define STABLE_NS (5 * DFS_SECONDS) /* after RESTART_NS */
+#define PROVEN_NS (120 * DFS_SECONDS)
+#define CRASHES_MIN 3
+#define EXEC_FAILED 127
 #define STOP_NS (8 * DFS_SECONDS)
 #define STOP_POLL_US 20000
 /* etcd releases its log only at a snapshot, and an entry has up to half a megabyte. */
@@ -188,12 +192,22 @@ enum dfs_status etcd_process_prepare(const struct control_local *local, const st
     *ret_mode = control_etcd_mode(hosts, own, etcd_process_has_data(data_dir.text));
     if (*ret_mode == CONTROL_ETCD_LOST) {
         dfs_why_set(ret_why,
-                    "etcd's data in %s is missing; mount its disk, or remove this control host and join it again. "
+                    "etcd's data in %s is missing; mount its disk. If the directory is empty, the member is replaced. "
                     "If most hosts have lost it, run dfs control recover",
                     data_dir.text);
         return DFS_STORE_LOST;
     }
     return *ret_mode == CONTROL_ETCD_OFF || control_find_etcd(ret_etcd, ret_why) == DFS_OK ? DFS_OK : DFS_BAD_CONFIG;
+}
+
+/* The member does not run, so whatever accepts a connection is another process. */
+static void set_broken(struct etcd_process *process, const struct control_host *own)
+{
+    const struct dfs_addr peer = control_address(own, CONTROL_PORT_PEER);
+
+    DFS_ASSERT(process->pid == 0);
+    process->is_broken = true;
+    process->is_port_taken = control_port_accepts(&own->etcd) || control_port_accepts(&peer);
 }
 
 static enum dfs_status start(struct etcd_process *process, const struct control_local *local,
@@ -204,6 +218,9 @@ static enum dfs_status start(struct etcd_process *process, const struct control_
     struct control_etcd etcd;
     enum dfs_status status = etcd_process_prepare(local, hosts, own, &mode, &etcd, ret_why);
 
+    /* Without the directory, its disk is probably not mounted. */
+    if (mode == CONTROL_ETCD_LOST && dfs_directory_exists(data_dir.text))
+        set_broken(process, &hosts->at[own]);
     if (status != DFS_OK || mode == CONTROL_ETCD_OFF)
         return status;
     /* Earlier generations never held the journal. */
@@ -233,24 +250,46 @@ static void stop_if_log_deleted(struct etcd_process *process, const struct contr
     etcd_process_stop(process);
 }
 
-enum dfs_status etcd_process_tend(struct etcd_process *process, const struct control_local *local,
-                                  const struct control_hosts *hosts, int own, struct dfs_why *ret_why)
+/* etcd panics or exits on data that it cannot use, with many different messages. */
+static bool is_crash(int code)
+{
+    if (WIFEXITED(code))
+        return WEXITSTATUS(code) != EXEC_FAILED;
+    return WTERMSIG(code) == SIGABRT || WTERMSIG(code) == SIGBUS || WTERMSIG(code) == SIGSEGV;
+}
+
+static void reap(struct etcd_process *process, const struct control_host *own)
 {
     int code;
 
+    if (process->pid == 0)
+        return;
+    if (waitpid(process->pid, &code, WNOHANG) != process->pid) {
+        if (dfs_real_mono() >= dfs_time_add(process->start_at, STABLE_NS)) {
+            process->exits = 0;
+            process->is_broken = false;
+        }
+        if (dfs_real_mono() >= dfs_time_add(process->start_at, PROVEN_NS))
+            process->crashes = 0;
+        return;
+    }
+    dfs_log(DFS_LOG_WARNING, "etcd", "ended with %s %d", WIFEXITED(code) ? "exit code" : "signal",
+            WIFEXITED(code) ? WEXITSTATUS(code) : WTERMSIG(code));
+    process->pid = 0;
+    process->exits++;
+    if (is_crash(code) && ++process->crashes >= CRASHES_MIN)
+        set_broken(process, own);
+}
+
+enum dfs_status etcd_process_tend(struct etcd_process *process, const struct control_local *local,
+                                  const struct control_hosts *hosts, int own, struct dfs_why *ret_why)
+{
     relay_set_hosts(hosts);
     if (process->generation != hosts->flags / CONTROL_GENERATION ||
         !dfs_address_has_ip_of(&process->address, &hosts->at[own].etcd))
         etcd_process_stop(process);
     process->generation = hosts->flags / CONTROL_GENERATION;
-    if (process->pid != 0 && waitpid(process->pid, &code, WNOHANG) == process->pid) {
-        dfs_log(DFS_LOG_WARNING, "etcd", "ended with %s %d", WIFEXITED(code) ? "exit code" : "signal",
-                WIFEXITED(code) ? WEXITSTATUS(code) : WTERMSIG(code));
-        process->pid = 0;
-        process->exits++;
-    }
-    if (process->pid != 0 && dfs_real_mono() >= dfs_time_add(process->start_at, STABLE_NS))
-        process->exits = 0;
+    reap(process, &hosts->at[own]);
     stop_if_log_deleted(process, local);
     if (process->pid == 0 && dfs_real_mono() >= process->start_at) {
         const enum dfs_status status = start(process, local, hosts, own, ret_why);

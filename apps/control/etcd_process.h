@@ -13,6 +13,9 @@ struct etcd_process {
     uint32_t generation;
     struct dfs_addr address; /* at which it was started */
     unsigned exits;          /* in a row, each soon after a start */
+    unsigned crashes;        /* in a row, also if it first spends minutes on its log; not kills by other processes */
+    bool is_broken;          /* it has just crashed once more after several times, or its data is missing */
+    bool is_port_taken;      /* by another process, when it was last found broken */
     bool has_log;            /* the running member has written one */
     dfs_time_ns start_at;    /* the earliest time for the next start */
 };

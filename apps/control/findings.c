@@ -17,9 +17,9 @@
 
 bool findings_note(struct findings *findings, enum task task, enum dfs_status status, const struct dfs_why *why)
 {
-    static const char *const names[TASKS] = {"start",       "address",    "etcd",  "peers", "peers",
-                                             "certificate", "revocation", "space", "hosts", "join",
-                                             "auth",        "metadata",   "ports", "step"};
+    static const char *const names[TASKS] = {"start", "address",     "etcd",       "etcd",  "peers",
+                                             "peers", "certificate", "revocation", "space", "hosts",
+                                             "join",  "auth",        "metadata",   "ports", "step"};
     const dfs_time_ns now = dfs_real_mono();
 
     if (status == DFS_OK) {

@@ -10,6 +10,7 @@
 enum task {
     START,
     ADDRESS,
+    REPLACEMENT,
     ETCD,
     PEERS,
     OTHER_ETCD,

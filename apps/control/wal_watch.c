@@ -22,7 +22,7 @@ enum outcome { MORE, END_OF_FILE, FAILED };
 
 static enum outcome damaged(struct wal_watch *watch, const char *name, const char *how)
 {
-    dfs_why_set(&watch->why, "its log file %s is %s; remove this control host and join it again", name, how);
+    dfs_why_set(&watch->why, "its log file %s is %s; restart dfs-control there, which replaces the member", name, how);
     return FAILED;
 }
 

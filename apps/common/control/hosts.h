@@ -10,6 +10,7 @@
 /* Flags of a host, beside DFS_HOST_*. They are stored in the journal. */
 #define CONTROL_HOST_LEAVING DFS_HOST_LEAVING
 #define CONTROL_HOST_VOTER 0x200u
+#define CONTROL_HOST_REPLACING 0x400u /* etcd cannot run on its member's data (apps/control/replacement.h) */
 
 /* Flags of the list. COMMITTED: the journal may be in etcd. MOVED: it has arrived there. The leader adds
  * DFS_HOSTS_MOVED_BEFORE. */

@@ -44,6 +44,17 @@ static bool wants_etcd(const struct control_hosts *hosts)
     return is_committed(hosts) || started >= CONTROL_HOSTS_MIN;
 }
 
+bool control_has_majority_without(const struct control_hosts *hosts, const struct control_members *members, int host)
+{
+    return members->is_known &&
+           2 * tally_without(hosts, members, host).healthy > tally_without(hosts, members, -1).voters;
+}
+
+bool control_member_is_replaceable(const struct control_hosts *hosts, const struct control_host *host)
+{
+    return is_committed(hosts) && host->member != 0 && !control_is(host, CONTROL_HOST_LEAVING);
+}
+
 const char *control_removal_obstacle(const struct control_hosts *hosts, const struct control_members *members, int host)
 {
     const struct tally rest = tally_without(hosts, members, host);
@@ -87,6 +98,27 @@ static struct control_step plan_removal(const struct control_hosts *hosts, const
     return step(CONTROL_DROP_HOST, host);
 }
 
+/* It precedes growth, because etcd adds no learner while a voter is down. */
+static struct control_step plan_replacement(const struct control_hosts *hosts, const struct control_members *members)
+{
+    struct control_step next = step(CONTROL_REST, 0);
+
+    for (int i = 0; i < hosts->count; i++) {
+        const struct control_member *member = &members->at[i];
+
+        if (!control_is(&hosts->at[i], CONTROL_HOST_REPLACING) || hosts->at[i].member == 0)
+            continue;
+        if (member->id != hosts->at[i].member)
+            return step(CONTROL_RECORD_MEMBER, i);
+        if (member->is_healthy)
+            return step(CONTROL_KEEP_MEMBER, i);
+        if (!member->has_just_failed && control_has_majority_without(hosts, members, i))
+            return step(CONTROL_REMOVE_MEMBER, i);
+        next = step(CONTROL_WAIT, i);
+    }
+    return next;
+}
+
 /* etcd allows one learner at a time. */
 static struct control_step plan_growth(const struct control_hosts *hosts, const struct control_members *members)
 {
@@ -103,7 +135,7 @@ static struct control_step plan_growth(const struct control_hosts *hosts, const 
         if (members->at[i].is_learner)
             return step(members->at[i].is_healthy ? CONTROL_PROMOTE_LEARNER : CONTROL_WAIT, i);
     for (int i = 0; i < hosts->count; i++)
-        if (hosts->at[i].member == 0 && !control_is(&hosts->at[i], DFS_HOST_JOINING))
+        if (hosts->at[i].member == 0 && !control_is(&hosts->at[i], DFS_HOST_JOINING | CONTROL_HOST_REPLACING))
             return step(CONTROL_ADD_LEARNER, i);
     return step(CONTROL_REST, 0);
 }
@@ -196,6 +228,10 @@ struct control_step control_plan(const struct control_hosts *hosts, const struct
         return step(CONTROL_REST, 0);
     if (!members->is_known)
         return step(CONTROL_WAIT, 0);
+    const struct control_step replacement = plan_replacement(hosts, members);
+
+    if (replacement.action != CONTROL_REST)
+        return replacement;
     const struct control_step growth = plan_growth(hosts, members);
 
     return growth.action != CONTROL_REST ? growth : plan_upkeep(hosts, members);

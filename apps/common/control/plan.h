@@ -43,6 +43,7 @@ enum control_action {
     CONTROL_HAND_OVER, /* away from the host */
     CONTROL_LEAD_ETCD, /* the host becomes etcd's leader */
     CONTROL_REMOVE_MEMBER,
+    CONTROL_KEEP_MEMBER, /* it was to be replaced, but works again */
     CONTROL_REMOVE_STRAY,
     CONTROL_DROP_HOST,
     CONTROL_ADD_LEARNER,
@@ -71,6 +72,12 @@ struct control_release control_cluster_release(const struct control_members *mem
 
 /* Whether a member of release `own` can join: etcd allows the cluster's minor version, and the next one. */
 bool control_release_can_join(struct control_release own, struct control_release cluster);
+
+/* Whether the healthy voters beside this host's member are a majority of etcd, both with that member and without it. */
+bool control_has_majority_without(const struct control_hosts *hosts, const struct control_members *members, int host);
+
+/* Before the list is COMMITTED, a primary without a member would create a second etcd cluster. */
+bool control_member_is_replaceable(const struct control_hosts *hosts, const struct control_host *host);
 
 /* Why this host must not be removed now; NULL: it may. */
 const char *control_removal_obstacle(const struct control_hosts *hosts, const struct control_members *members,

@@ -109,6 +109,10 @@
     X(METADATA_DISK_FAILING, \
       "A metadata server cannot write to its disk. A leader hands over to a standby that can.", \
       "check that the disk is mounted and writable; see the kernel log and the log of dfs-meta on that host") \
+    X(METADATA_DISK_SLOW, \
+      "A metadata disk takes over 250 ms for a sync while another is much faster, or over a second. A leader " \
+      "hands over if that makes changes faster.", \
+      "check the load and the health of that disk, and the kernel log on its host") \
     X(STANDBY_DISK_FULL, \
       "A standby lacks space for a checkpoint.", \
       "free some space on that server's metadata disk; until then it cannot replace the leader") \

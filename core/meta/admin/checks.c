@@ -21,6 +21,9 @@ static const struct {
 
 #define OR_REMOVE(remedy) (remedy "; if that host is permanently lost, run dfs host remove NAME")
 #define MANAGED_ETCD "dfs-control compacts and defragments etcd; check journalctl -u dfs-control on the control hosts"
+#define START_AGENT \
+    "start dfs-control on that host, which also replaces a damaged member, or check its log; if the host is lost, " \
+    "run dfs host remove NAME. "
 #define WITHOUT_MAJORITY "Without etcd's majority there is no failover"
 
 /* For clusters with control hosts, whose servers and etcd members are not configured by hand. */
@@ -32,9 +35,7 @@ static const char *const control_remedies[META_CHECK_COUNT] = {
     [META_CHECK_DUPLICATE_SERVER] = "stop one of the two processes; add hosts with dfs join, not by copying one",
     [META_CHECK_JOURNAL_AWAY] =
         "start the control hosts that are down, and check the network between them; if most of them are permanently lost, run dfs control recover",
-    [META_CHECK_JOURNAL_MEMBERS] =
-        ("start dfs-control on that host, or check its log and free space; if the host is lost or its etcd keeps "
-         "crashing, run dfs host remove NAME. dfs stops if etcd loses its majority"),
+    [META_CHECK_JOURNAL_MEMBERS] = (START_AGENT "dfs stops if etcd loses its majority"),
     [META_CHECK_JOURNAL_FULL] =
         OR_REMOVE("start the metadata server that is down, so that old journal entries can be deleted"),
     [META_CHECK_ETCD_FULL] = META_REMEDY_MANAGED_ETCD_FULL,
@@ -92,10 +93,8 @@ const char *meta_check_remedy(const struct dfs_meta *meta, enum meta_check_name 
         return "do not delete the files that dfs fsck lists: their blocks may be intact on the data servers that "
                "have not joined; get those servers to join first";
     if (check == META_CHECK_JOURNAL_MEMBERS && meta->lead != NULL && meta_lead_streams(meta->lead))
-        return meta_has_control_hosts(meta)
-                   ? "start dfs-control on that host, or check its log and free space; if the host is lost or its etcd "
-                     "keeps crashing, run dfs host remove NAME. " WITHOUT_MAJORITY
-                   : "start the etcd members that are down. " WITHOUT_MAJORITY;
+        return meta_has_control_hosts(meta) ? START_AGENT WITHOUT_MAJORITY
+                                            : "start the etcd members that are down. " WITHOUT_MAJORITY;
     if (check == META_CHECK_NO_SERVERS && meta->nodes->warm && meta_discovery_is_deserted(meta))
         return "data servers are running, so check their logs; if the cluster was restored on another host, point "
                "the clients there, and disable dfs-auth, dfs-meta and dfs-control on the former control hosts";

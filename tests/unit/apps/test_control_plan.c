@@ -20,7 +20,7 @@ struct scene {
 /*
  * A word for each host. The first host runs the metadata leader and the primary auth server.
  *
- *     in the list:  - started   j joining   l learner   v voter   x leaving
+ *     in the list:  - started   j joining   l learner   v voter   x leaving   r replacing
  *     in etcd:      L learner   V voter   * leader   ! down   f fragmented   s small and fragmented
  *                   n down only just now   ? a stray learner exists
  *                   a alarm   q at its quota   u uncompacted   b far behind
@@ -37,6 +37,8 @@ static void describe(struct scene *scene, const char *word)
     host->meta_node.bytes[0] = (uint8_t)(i + 1);
     host->flags = (i == 0 ? DFS_HOST_PRIMARY : 0) | (strchr(word, 'j') ? DFS_HOST_JOINING : 0) |
                   (strchr(word, 'v') ? CONTROL_HOST_VOTER : 0) | (strchr(word, 'x') ? CONTROL_HOST_LEAVING : 0);
+    if (strchr(word, 'r') != NULL)
+        host->flags |= CONTROL_HOST_REPLACING;
     host->member = strpbrk(word, "lv") ? id : 0;
     member->id = strpbrk(word, "LV") ? id : 0;
     member->is_learner = strchr(word, 'L') != NULL;
@@ -109,6 +111,19 @@ static void plans_the_next_step(void **state)
         {MOVED, "vV* vVx!n vV", CONTROL_WAIT, 1},
         {MOVED, "v vx v", CONTROL_WAIT, 1},
         {MOVED, "vV* vx vV", CONTROL_DROP_HOST, 1},
+        /* The replacement of a member */
+        {MOVED, "vV* vV vVr!n", CONTROL_WAIT, 2},
+        {MOVED, "vV* vV vVr!", CONTROL_REMOVE_MEMBER, 2},
+        {MOVED, "vV* vV vr", CONTROL_RECORD_MEMBER, 2},
+        {MOVED, "vV* vV r", CONTROL_REST, 0},
+        {MOVED, "vV* vV vVr", CONTROL_KEEP_MEMBER, 2},
+        {MOVED, "vV* vV lLr!", CONTROL_REMOVE_MEMBER, 2},
+        {MOVED, "vV* vV! vVr!", CONTROL_WAIT, 2},
+        {MOVED, "vV* vVr! vVr!", CONTROL_WAIT, 2},
+        {MOVED, "vV* vVr!", CONTROL_WAIT, 1},
+        {MOVED, "vr vr vr", CONTROL_WAIT, 0},
+        {MOVED, "vV* vV vV! vVr!", CONTROL_WAIT, 3},
+        {MOVED, "vV* vV vV - vVr!", CONTROL_REMOVE_MEMBER, 4},
         /* New addresses */
         {MOVED, "vV* vVom vV", CONTROL_RECORD_ADDRESSES, 0},
         {LOCAL, "-m", CONTROL_RECORD_ADDRESSES, 0},
@@ -233,6 +248,17 @@ static void creates_etcd_only_once(void **state)
     }
 }
 
+static void replaces_only_members_of_a_committed_list(void **)
+{
+    const struct scene early = scene_of(LOCAL, "v v v");
+    const struct scene late = scene_of(MOVED, "v vx -");
+
+    assert_false(control_member_is_replaceable(&early.hosts, &early.hosts.at[0]));
+    assert_true(control_member_is_replaceable(&late.hosts, &late.hosts.at[0]));
+    assert_false(control_member_is_replaceable(&late.hosts, &late.hosts.at[1]));
+    assert_false(control_member_is_replaceable(&late.hosts, &late.hosts.at[2]));
+}
+
 static void discards_etcd_only_before_the_move(void **state)
 {
     struct scene early = scene_of(LOCAL, "v v l -");
@@ -257,6 +283,7 @@ int main(void)
         cmocka_unit_test(admits_only_compatible_releases),
         cmocka_unit_test(guards_a_removal),
         cmocka_unit_test(creates_etcd_only_once),
+        cmocka_unit_test(replaces_only_members_of_a_committed_list),
         cmocka_unit_test(discards_etcd_only_before_the_move),
     };
 
