@@ -29,9 +29,9 @@
     X(get_window, 2, 1, \
       "Maximum number of frames (pieces of a block) that a client buffers for each block that it downloads. The " \
       "setting `frame` sets the frame size.") \
-    X(streams, 2, 1, \
-      "Maximum number of replicas of a block that a client reads at once. The client tries another replica if the " \
-      "first is slow.") \
+    X(streams, 9, 1, \
+      "Maximum number of replicas of a block that a client reads at once. The client tries another replica if all " \
+      "that it has asked are late.") \
     X(bad, 16, 9, \
       "When a client retries a block read, it avoids the replicas that it found corrupt. This is the maximum " \
       "number of such replicas per block.") \

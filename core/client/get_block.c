@@ -7,6 +7,7 @@
 #include "core/base/mem.h"
 #include "core/base/minmax.h"
 #include "core/base/seal.h"
+#include "core/env/marks.h"
 #include "core/env/trace.h"
 #include "core/wire/grant.h"
 
@@ -147,12 +148,40 @@ static bool is_bad(const struct client_get_block *block, const struct dfs_w_repl
     return false;
 }
 
-/* Not tried since the last plan, and its copy is not known to be bad. */
-static bool may_ask(const struct client_get_block *block, uint32_t replica)
+/* The bit of the server's replica in the present plan; 0: it has none. */
+static uint32_t bit_of(const struct client_get_block *block, const struct dfs_w_replica *server)
+{
+    for (uint32_t i = 0; i < block->granted.grant.replicas_count; i++)
+        if (dfs_id_equal(&block->granted.replicas[i].node, &server->node) &&
+            block->granted.replicas[i].incarnation == server->incarnation)
+            return 1u << i;
+    return 0;
+}
+
+static uint32_t replicas_in_use(const struct client_get_block *block)
+{
+    uint32_t set = 0;
+
+    for (uint32_t i = 0; i < DFS_CLIENT_MOST_streams; i++)
+        if (reader_is_active(&block->readers[i]))
+            set |= bit_of(block, &block->readers[i].server);
+    return set;
+}
+
+/* Not in the set `excluded`, and its copy is not known to be bad. */
+static bool may_ask(const struct client_get_block *block, uint32_t replica, uint32_t excluded)
 {
     if (block->is_pinned && !dfs_id_equal(&block->granted.replicas[replica].node, &block->get->prefer))
         return false;
-    return (block->replicas_tried >> replica & 1u) == 0 && !is_bad(block, &block->granted.replicas[replica]);
+    return (excluded >> replica & 1u) == 0 && !is_bad(block, &block->granted.replicas[replica]);
+}
+
+static bool may_ask_any(const struct client_get_block *block, uint32_t excluded)
+{
+    for (uint32_t i = 0; i < block->granted.grant.replicas_count; i++)
+        if (may_ask(block, i, excluded))
+            return true;
+    return false;
 }
 
 /* A client that reads an open file piece by piece stays with one replica, so only that server has to cache it. Different
@@ -195,7 +224,7 @@ static bool choose(struct client_get_block *block, uint32_t *ret_replica)
         const struct client_node_view view = dfs_client_node_view(&client->nodes, &grant->replicas[replica].node);
         const uint32_t burden = view.streams + (view.avoided ? UINT32_MAX / 2 : 0);
 
-        if (!may_ask(block, replica) || burden >= best)
+        if (!may_ask(block, replica, block->replicas_tried) || burden >= best)
             continue;
         best = burden;
         *ret_replica = replica;
@@ -227,7 +256,7 @@ static void reader_open(struct client_get_block *block, struct client_reader *re
     block->replicas_tried |= 1u << replica;
     block->serial = client_of(block)->identity.serial;
     reader->block = block;
-    reader->replica = replica;
+    reader->server = *server;
     reader->at = from;
     reader->stays_closed = false;
     reader->is_exposed = is_checked && !block->wants_tls;
@@ -418,6 +447,7 @@ static void plan_again(struct client_get_block *block, const char *why)
     block->was_hopeless = !block->hopeful;
     dfs_client_command_error(&get->base, block->worst, words);
     dfs_client_timer_stop(&block->timer);
+    dfs_client_request_stop(&block->plan); /* of a hedge */
     enter(block, CLIENT_GET_BLOCK_PLANNING, why);
     slot_release(block);
     if (block->plans++ == 0)
@@ -450,7 +480,7 @@ static void next_replica(struct client_get_block *block, const char *why)
     if (block->strict && block->next > block->read_from && !read_again(block))
         return;
     if (readers_count(block) > 0) {
-        set_timer(block); /* the other server goes on alone */
+        set_timer(block); /* it is due at once if the others are late */
         return;
     }
     /* If the plan is known to be old, a new one is better than waiting for a server that just failed. */
@@ -465,7 +495,7 @@ static void reader_failed(struct client_reader *reader, enum dfs_status status, 
 {
     struct client_get_block *block = reader->block;
     struct dfs_client *client = client_of(block);
-    const struct dfs_w_replica *replica = &block->granted.replicas[reader->replica];
+    const struct dfs_w_replica *replica = &reader->server;
     char host[DFS_HOST_TEXT_BYTES];
 
     DFS_ASSERT(status != DFS_OK && !reader_is_active(reader));
@@ -483,7 +513,7 @@ static void reader_failed(struct client_reader *reader, enum dfs_status status, 
     /* A server may refuse because its own clock or its keys are wrong, so the others are tried. When all refuse, the client asks metadata for a plan, and
      * metadata's answer counts. */
     if (status == DFS_TOKEN_EXPIRED && block->serial != client->identity.serial)
-        block->replicas_tried &= ~(1u << reader->replica); /* it may be asked again, with the new token */
+        block->replicas_tried &= ~bit_of(block, replica); /* it may be asked again, with the new token */
     block->stale = block->stale || status == DFS_STALE_INCARNATION;
     if (status == DFS_GRANT_EXPIRED && block->plans == 0)
         block->replicas_tried = UINT32_MAX; /* the plan may be as old as the GET, so the others would refuse too */
@@ -605,6 +635,7 @@ static void block_complete(struct client_get_block *block)
     }
     readers_leave(block);
     dfs_client_timer_stop(&block->timer);
+    dfs_client_request_stop(&block->plan); /* of a hedge */
     if (block->surplus != NULL)
         share_surplus(block);
     if (!flush_or_hold(block))
@@ -621,8 +652,13 @@ static void frame_is_wrong(struct client_reader *reader, bool stays_closed)
 
     reader_leave(reader);
     if (reader->is_exposed) {
+        const uint32_t bit = bit_of(block, &reader->server);
+
         block->wants_tls = true;
-        reader_open(block, reader, reader->replica);
+        if (bit != 0)
+            reader_open(block, reader, (uint32_t)__builtin_ctz(bit));
+        else
+            next_replica(block, "block_data");
         return;
     }
     reader->stays_closed = stays_closed;
@@ -636,7 +672,7 @@ static void frame_is_wrong(struct client_reader *reader, bool stays_closed)
 static void use_frame(struct client_reader *reader, const struct client_frame *frame)
 {
     struct client_get_block *block = reader->block;
-    const struct dfs_w_replica *server = &block->granted.replicas[reader->replica];
+    const struct dfs_w_replica *server = &reader->server;
     const uint32_t end = frame->offset + frame->bytes;
 
     DFS_ASSERT(frame->offset <= block->next);
@@ -794,12 +830,43 @@ static bool was_compacted(const struct client_get_block *block, const struct dfs
     return !dfs_id_equal(&m->plan[0].grant.block.file, &before->file) || m->plan[0].grant.block.index != before->index;
 }
 
+static bool is_plan_of(const struct client_get_block *block, const struct dfs_m_get_plan *m)
+{
+    if (m == NULL || m->plan_count == 0 || (!block->get->is_sliced && m->first_block != block->index))
+        return false;
+    return m->plan[0].length_bytes == block->length && m->plan[0].crc32c == block->crc_wanted;
+}
+
+static void take_plan(struct client_get_block *block, const struct dfs_m_get_plan *m)
+{
+    dfs_client_grant_copy(&m->plan[0].grant, &block->granted);
+    block->lost = m->plan[0].lost != 0;
+    block->replicas_tried = replicas_in_use(block);
+    block->hopeful = m->is_partial != 0;
+    block->stale = false;
+}
+
+/* A late server may still send the block, so an answer that is of no use ends nothing. */
+static void hedge_plan_answered(struct client_get_block *block, const struct dfs_m_get_plan *m)
+{
+    DFS_ASSERT(readers_count(block) > 0);
+    if (is_plan_of(block, m) && !was_compacted(block, m)) {
+        DFS_MARK(&client_of(block)->env, CLIENT_READ_REPLANNED);
+        take_plan(block, m);
+    }
+    set_timer(block);
+}
+
 static void plan_answered(struct client_request *request, const struct dfs_incoming *in)
 {
     struct client_get_block *block = dfs_container_of(request, struct client_get_block, plan);
     struct client_get *get = block->get;
     struct client_status answer;
 
+    if (block->phase == CLIENT_GET_BLOCK_READING) {
+        hedge_plan_answered(block, dfs_client_get_page(get, in));
+        return;
+    }
     if (dfs_client_is_status(in, &answer) && answer.status != DFS_OK) {
         dfs_client_get_refused(get, &answer);
         return;
@@ -810,8 +877,7 @@ static void plan_answered(struct client_request *request, const struct dfs_incom
         dfs_client_get_replan(get);
         return;
     }
-    if (m == NULL || m->plan_count == 0 || (!get->is_sliced && m->first_block != block->index) ||
-        m->plan[0].length_bytes != block->length || m->plan[0].crc32c != block->crc_wanted) {
+    if (!is_plan_of(block, m)) {
         dfs_client_get_fail(
             get, DFS_BAD_REQUEST,
             "invalid GET_OPEN response from the metadata server; check that the dfs versions are compatible");
@@ -821,11 +887,7 @@ static void plan_answered(struct client_request *request, const struct dfs_incom
         dfs_client_request_start_after(&block->plan, dfs_client_back_off(&client_of(block)->env, block->plans));
         return;
     }
-    dfs_client_grant_copy(&m->plan[0].grant, &block->granted);
-    block->lost = m->plan[0].lost != 0;
-    block->replicas_tried = 0;
-    block->hopeful = m->is_partial != 0;
-    block->stale = false;
+    take_plan(block, m);
     enter(block, CLIENT_GET_BLOCK_READING, "get_plan");
     next_replica(block, "get_plan");
 }
@@ -851,31 +913,43 @@ static void make_room(struct client_get *get)
 
 static bool may_hedge(const struct client_get_block *block)
 {
-    const struct dfs_w_grant *grant = &block->granted.grant;
-
-    if (block->strict || readers_count(block) != 1 || client_of(block)->config.bounds.streams < 2)
+    if (block->strict || readers_count(block) >= client_of(block)->config.bounds.streams)
         return false;
-    for (uint32_t i = 0; i < grant->replicas_count; i++)
-        if (may_ask(block, i))
-            return true;
-    return false;
+    if (may_ask_any(block, block->replicas_tried))
+        return true;
+    /* A server that was busy, has restarted or was unreachable may work with a new plan. */
+    return may_ask_any(block, replicas_in_use(block)) && !dfs_client_request_is_running(&block->plan);
 }
 
-/* Sets the timer to the moment at which the first server has been silent for too long. */
-static void set_timer(struct client_get_block *block)
+/* When all servers that are being read will be late, unless they send more. DFS_NEVER: nothing can be done then. */
+static dfs_time_ns hedge_at(const struct client_get_block *block)
 {
-    struct dfs_client *client = client_of(block);
-    dfs_time_ns at = DFS_NEVER;
+    dfs_time_ns heard_at = 0;
 
     for (uint32_t i = 0; i < DFS_CLIENT_MOST_streams; i++) {
         const struct client_reader *reader = &block->readers[i];
-        const dfs_duration_ns timeout_ns =
-            may_hedge(block) && client->config.hedge_after_ns < client->config.request_timeout_ns
-                ? client->config.hedge_after_ns
-                : client->config.request_timeout_ns;
 
         if (reader->stream != NULL)
-            at = dfs_time_min(at, dfs_time_add(reader->stream->heard_at, timeout_ns));
+            heard_at = dfs_time_max(heard_at, reader->stream->heard_at);
+        else if (reader_is_active(reader))
+            return DFS_NEVER; /* its last frames are being verified */
+    }
+    if (!may_hedge(block))
+        return DFS_NEVER;
+    return dfs_time_add(heard_at, client_of(block)->config.hedge_after_ns);
+}
+
+/* Sets the timer to the next hedge, or to the moment at which a server has been silent for too long. */
+static void set_timer(struct client_get_block *block)
+{
+    struct dfs_client *client = client_of(block);
+    dfs_time_ns at = hedge_at(block);
+
+    for (uint32_t i = 0; i < DFS_CLIENT_MOST_streams; i++) {
+        const struct client_stream *stream = block->readers[i].stream;
+
+        if (stream != NULL)
+            at = dfs_time_min(at, dfs_time_add(stream->heard_at, client->config.request_timeout_ns));
     }
     /* Always in the future: on_timer has just handled what was due. */
     dfs_client_timer_set(&block->timer, dfs_time_max(at, client->clock.now + 1));
@@ -883,12 +957,21 @@ static void set_timer(struct client_get_block *block)
 
 static void hedge(struct client_get_block *block)
 {
-    struct client_reader *free_reader = &block->readers[reader_is_active(&block->readers[0])];
+    struct dfs_client *client = client_of(block);
+    struct client_reader *reader = block->readers;
     uint32_t replica = 0;
 
-    dfs_client_plans_forget(&client_of(block)->plans, &block->get->file); /* the server may have been evicted */
-    if (choose(block, &replica))
-        reader_open(block, free_reader, replica);
+    DFS_ASSERT(readers_count(block) > 0 && readers_count(block) < DFS_CLIENT_MOST_streams);
+    dfs_client_plans_forget(&client->plans, &block->get->file); /* the server may have been evicted */
+    if (!choose(block, &replica)) {
+        dfs_client_request_start_after(&block->plan, dfs_client_back_off(&client->env, block->hedge_plans++));
+        return;
+    }
+    if (readers_count(block) > 1)
+        DFS_MARK(&client->env, CLIENT_READ_HEDGED_AGAIN);
+    while (reader_is_active(reader))
+        reader++;
+    reader_open(block, reader, replica);
 }
 
 static void on_timer(struct client_timer *timer)
@@ -929,11 +1012,9 @@ static void on_timer(struct client_timer *timer)
             reader_failed(reader, DFS_TIMEOUT, dfs_status_words(DFS_TIMEOUT), "timeout");
             return;
         }
-        if (silent_ns >= client->config.hedge_after_ns && may_hedge(block)) {
-            hedge(block);
-            break;
-        }
     }
+    if (client->clock.now >= hedge_at(block))
+        hedge(block);
     set_timer(block);
     if (needs_memory && is_head(block))
         make_room(block->get);

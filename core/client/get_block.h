@@ -1,5 +1,8 @@
 /*
- * get_block.h - one block of a GET: from the server that seems best, from a second one when that is silent, verified as it arrives.
+ * get_block.h - one block of a GET: from the server that seems best, verified as it arrives.
+ *
+ * As soon as all servers that were asked are late or have failed, the next one is asked; the late ones may still answer.
+ * If none is left, those that have failed are asked again, with a new plan.
  *
  *     READING    frames arrive
  *     PLANNING   no server of the plan is left: metadata is asked for a new plan
@@ -26,7 +29,7 @@ enum client_get_block_phase {
 struct client_reader {
     struct client_get_block *block;
     struct client_stream *stream; /* NULL: none */
-    uint32_t replica;             /* index in the grant */
+    struct dfs_w_replica server;  /* a new plan may list it elsewhere, or not at all */
     uint32_t at;                  /* of the next byte that it sends, as read_from */
     bool is_exposed;   /* an attacker on the path can change its bytes: they come outside TLS, without tags */
     bool stays_closed; /* it has failed because its copy does not open */
@@ -86,6 +89,7 @@ struct client_get_block {
     /* Plans */
     struct client_request plan;
     uint32_t plans;        /* asked for */
+    uint32_t hedge_plans;  /* asked for while READING, and not counted in `plans` */
     enum dfs_status worst; /* the last reason for leaving a server, and the answer if no other server is left */
     char worst_words[CLIENT_WORDS_BYTES];
     bool hopeful;      /* a server that was left may be able to send the block later */
