@@ -333,6 +333,17 @@ dfs_duration_ns sim_disk_read_ns(const struct sim_disk *disk, uint64_t bytes)
     return healthy > DFS_NEVER / disk->slow_factor ? DFS_NEVER : healthy * disk->slow_factor;
 }
 
+struct sim_range sim_disk_sync_ns(const struct sim_disk *disk)
+{
+    const struct sim_disk_options *options = &disk->options;
+    const struct sim_range healthy = options->sync_latency.max != 0 ? options->sync_latency : options->latency;
+    const uint64_t factor = (uint64_t)disk->slow_factor * disk->sync_factor;
+
+    if (healthy.max > DFS_NEVER / factor)
+        return (struct sim_range){.min = DFS_NEVER, .max = DFS_NEVER};
+    return (struct sim_range){.min = healthy.min * factor, .max = healthy.max * factor};
+}
+
 static bool rule_hits(struct sim_disk *disk, struct sim_rule *rule, const struct sim_disk_pending *pending)
 {
     const struct sim_disk_rule *said = &dfs_container_of(rule, struct sim_disk_active, base)->rule;

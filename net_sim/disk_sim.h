@@ -204,6 +204,9 @@ uint32_t sim_disk_read_ppb(const struct sim_disk *disk, uint64_t transient_max);
 /* How long the idle disk typically takes to answer a read. */
 dfs_duration_ns sim_disk_read_ns(const struct sim_disk *disk, uint64_t bytes);
 
+/* The least and the most that the idle disk takes for a sync. */
+struct sim_range sim_disk_sync_ns(const struct sim_disk *disk);
+
 struct sim_disk_usage {
     uint64_t files;
     uint64_t capacity_bytes;

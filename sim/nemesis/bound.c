@@ -18,6 +18,10 @@
 #define CLIENT_PATIENCE_NS (2 * DFS_SECONDS)
 #define STANDBY_PATIENCE_NS (250 * DFS_MILLISECONDS)
 #define LEADER_DISK_PATIENCE_NS (20 * DFS_SECONDS)
+#define SLOW_LEADER_PATIENCE_NS (120 * DFS_SECONDS)
+#define SUCCESSOR_TRIAL_NS (120 * DFS_SECONDS)
+#define HUNG_NS (2 * DFS_SECONDS)
+#define SURELY_SLOW_NS (500 * DFS_MILLISECONDS)
 #define DATA_DISK_PATIENCE_NS (10 * DFS_SECONDS)
 #define EVICTION_INTERVALS 3
 #define REJOIN_INTERVALS 12
@@ -50,7 +54,7 @@ static enum symptom symptom_of(const struct sim_fault *fault)
     return IS_STUCK;
 }
 
-/* A plan is of no use for a server that has joined again since, so that hedge fails. */
+/* A plan is of no use for a server that has joined again since. */
 static bool has_any_rejoined(const struct sim_run *run, dfs_time_ns since)
 {
     for (uint32_t data = 0; data < run->cluster->options.data; data++) {
@@ -62,19 +66,28 @@ static bool has_any_rejoined(const struct sim_run *run, dfs_time_ns since)
     return false;
 }
 
+/* A replica that is busy or has rejoined is asked again with a new plan, after a back-off. */
+static int64_t wait_for_replica(const struct sim_run *run, struct work work)
+{
+    const struct dfs_settings *settings = &run->cluster->options.settings;
+    const struct sim_bounds *bounds = &run->scenario->cluster.bounds;
+
+    if (bounds->client_streams == 1)
+        return settings->request_timeout_ns;
+    if (bounds->data_reads_per_peer < settings->parallel || has_any_rejoined(run, work.since))
+        return settings->hedge_after_ns + (int64_t)CLIENT_BACK_OFF_NS;
+    return settings->hedge_after_ns;
+}
+
 /* Until a server is evicted, each round of parallel blocks may meet it again. */
 static dfs_duration_ns wait_for_data(const struct sim_run *run, enum symptom symptom, struct work work)
 {
     const struct dfs_settings *settings = &run->cluster->options.settings;
-    const struct sim_bounds *bounds = &run->scenario->cluster.bounds;
-    /* A replica that has refused a read as busy gets no hedge. */
-    const bool can_hedge = bounds->client_streams > 1 && bounds->data_reads_per_peer >= settings->parallel &&
-                           !has_any_rejoined(run, work.since);
     const int64_t rounds = 1 + (int64_t)work.blocks / settings->parallel;
     int64_t wait_ns = 0;
 
     if ((work.needs & SIM_NEEDS_READ) != 0)
-        wait_ns += rounds * (can_hedge ? settings->hedge_after_ns : settings->request_timeout_ns);
+        wait_ns += rounds * wait_for_replica(run, work);
     if ((work.needs & SIM_NEEDS_WRITE) == 0)
         return (dfs_duration_ns)wait_ns;
     wait_ns += EVICTION_INTERVALS * settings->heartbeat_interval_ns + (int64_t)(2 * CLIENT_BACK_OFF_NS);
@@ -103,14 +116,19 @@ static dfs_duration_ns wait_for_leader(const struct sim_run *run, enum symptom s
     return wait_ns;
 }
 
-/* Without a spare, the leader takes as long to give up its standby as the standby would to replace it. */
-static dfs_duration_ns wait_for_standby(const struct sim_run *run)
+static bool has_spare_standby(const struct sim_run *run)
 {
     uint32_t servers = 0;
 
     for (uint32_t i = 0; i < sim_cluster_metas(run->cluster); i++)
         servers += !sim_cluster_meta_node(run->cluster, i)->may_be_revoked;
-    if (servers > 2)
+    return servers > 2;
+}
+
+/* Without a spare, the leader takes as long to give up its standby as the standby would to replace it. */
+static dfs_duration_ns wait_for_standby(const struct sim_run *run)
+{
+    if (has_spare_standby(run))
         return STANDBY_PATIENCE_NS + CLIENT_CONNECT_NS;
     return (dfs_duration_ns)run->cluster->options.settings.lead_timeout_ns + CLIENT_CONNECT_NS + CLIENT_PATIENCE_NS;
 }
@@ -166,6 +184,52 @@ static dfs_duration_ns wait_for(const struct sim_run *run, const struct sim_inje
     return waits_ns[DFS_ROLE_DATA] + waits_ns[DFS_ROLE_META] + waits_ns[DFS_ROLE_AUTH];
 }
 
+/* A leader keeps its term if its disk is slow soon after a handover to it. */
+static bool is_on_trial(const struct sim_run *run, const struct sim_host *host, dfs_time_ns at)
+{
+    for (size_t i = 1; i < run->terms_count; i++) {
+        if (run->terms[i].host == host && run->terms[i].from + SUCCESSOR_TRIAL_NS >= at && run->terms[i].to >= at)
+            return true;
+    }
+    return false;
+}
+
+/* The times of a sync under a fault that slows down the disk of one metadata server; otherwise zeros. */
+static struct sim_range slowed_sync_ns(const struct sim_run *run, const struct sim_injection *injection)
+{
+    const struct sim_fault *fault = injection->fault;
+
+    if ((fault->kind != SIM_FAULT_DISK_SLOW && fault->kind != SIM_FAULT_SYNC_SLOW) || injection->affected_count != 1)
+        return (struct sim_range){};
+    const uint32_t host = injection->affected[0].host;
+    const struct sim_node *node = sim_host_user(sim_run_host(run, host));
+    const struct sim_has has = sim_scenario_has(run->scenario, host);
+    const struct dfs_spread *sync = has.sync_latency != NULL ? has.sync_latency : has.latency;
+
+    if (node->role != DFS_ROLE_META)
+        return (struct sim_range){};
+    return (struct sim_range){.min = (uint64_t)(sync->low * fault->factor),
+                              .max = (uint64_t)(sync->high * fault->factor)};
+}
+
+/* Whether the other metadata servers must have replaced the slow one by `since`. */
+static bool is_bypassed(const struct sim_run *run, const struct sim_injection *injection, dfs_time_ns since)
+{
+    const struct sim_host *host = sim_run_host(run, injection->affected[0].host);
+
+    if (!has_spare_standby(run) || slowed_sync_ns(run, injection).min < SURELY_SLOW_NS)
+        return false;
+    if (!has_led(run, host, injection->at))
+        return true;
+    return since >= sim_run_world_time(run, injection->at) + SLOW_LEADER_PATIENCE_NS &&
+           !is_on_trial(run, host, injection->at);
+}
+
+static uint64_t rounds_of(struct work work)
+{
+    return ROUNDS + ROUNDS_PER_BLOCK * dfs_min(work.blocks, ROUNDS);
+}
+
 static dfs_duration_ns time_without_faults(const struct sim_run *run, struct work work)
 {
     const struct sim_scenario *scenario = run->scenario;
@@ -188,18 +252,32 @@ static dfs_duration_ns time_without_faults(const struct sim_run *run, struct wor
         }
     }
     const int64_t round_ns = disk_ns + 2 * (scenario->network.latency.high + scenario->between_sites.latency.high);
-    const uint64_t rounds = ROUNDS + ROUNDS_PER_BLOCK * dfs_min(work.blocks, ROUNDS);
     const double transfer_s = 2.0 * DFS_REPLICAS_MAX * (double)work.bytes / (double)bytes_per_s;
 
-    return rounds * (dfs_duration_ns)round_ns + (dfs_duration_ns)(transfer_s * DFS_SECONDS);
+    return rounds_of(work) * (dfs_duration_ns)round_ns + (dfs_duration_ns)(transfer_s * DFS_SECONDS);
+}
+
+static dfs_duration_ns delay_of(const struct sim_run *run, const struct sim_injection *injection, struct work work)
+{
+    const struct sim_fault *fault = injection->fault;
+    const dfs_duration_ns sync_ns = slowed_sync_ns(run, injection).max;
+    const bool is_slow_metadata = sync_ns > 0 && sync_ns <= HUNG_NS;
+
+    if (is_slow_metadata && is_bypassed(run, injection, work.since))
+        return wait_for_standby(run);
+    if (is_slow_metadata && fault->kind == SIM_FAULT_SYNC_SLOW)
+        return rounds_of(work) * sync_ns;
+    /* Any other host that is only slow is waited for. */
+    if (fault->factor > 0 && fault->factor <= SLOW_FACTOR_MAX)
+        return time_without_faults(run, work) * (uint64_t)fault->factor;
+    return wait_for(run, injection, work);
 }
 
 dfs_duration_ns sim_bound(const struct sim_run *run, unsigned needs, uint64_t bytes, dfs_time_ns since)
 {
     const struct work work = {needs, bytes, 1 + bytes / (uint64_t)run->scenario->cluster.settings.block_min_bytes,
                               since};
-    const dfs_duration_ns usual_ns = time_without_faults(run, work);
-    dfs_duration_ns bound_ns = SLACK_NS + usual_ns;
+    dfs_duration_ns bound_ns = SLACK_NS + time_without_faults(run, work);
 
     if (sim_world_link_get(run->world)->loss_ppb + run->scenario->between_sites.loss_ppb > 0)
         bound_ns += LOST_CONNECTS_NS;
@@ -211,10 +289,7 @@ dfs_duration_ns sim_bound(const struct sim_run *run, unsigned needs, uint64_t by
         const bool is_lasting =
             !sim_fault_is_momentary(injection->fault->kind) && injection->fault->kind != SIM_FAULT_START_ON;
         const dfs_time_ns began_at = sim_run_world_time(run, injection->at);
-        /* A host that is only slow is waited for. */
-        const bool is_slow = injection->fault->factor > 0 && injection->fault->factor <= SLOW_FACTOR_MAX;
-        const dfs_duration_ns wait_ns =
-            is_slow ? usual_ns * (uint64_t)injection->fault->factor : wait_for(run, injection, work);
+        const dfs_duration_ns wait_ns = delay_of(run, injection, work);
         dfs_time_ns felt_until = DFS_NEVER;
 
         if (injection->undone || !is_lasting)

@@ -117,12 +117,16 @@ void sim_nemesis_note_fault(struct sim_nemesis *nemesis, const struct sim_host *
     touch->last_end = sim_world_now(nemesis->run->world);
 }
 
+static bool has_ended_lately(const struct sim_nemesis *nemesis, const struct sim_touch *touch, dfs_duration_ns lately)
+{
+    return touch->last_end != DFS_NEVER && sim_world_now(nemesis->run->world) - touch->last_end < lately;
+}
+
 static bool is_touched(const struct sim_nemesis *nemesis, uint32_t place, dfs_duration_ns lately)
 {
     const struct sim_touch *touch = &nemesis->touches[place];
 
-    return touch->in_force > 0 ||
-           (touch->last_end != DFS_NEVER && sim_world_now(nemesis->run->world) - touch->last_end < lately);
+    return touch->in_force > 0 || has_ended_lately(nemesis, touch, lately);
 }
 
 bool sim_nemesis_touches(const struct sim_nemesis *nemesis, uint32_t host, dfs_duration_ns lately)
@@ -147,6 +151,41 @@ bool sim_nemesis_touches_metadata(const struct sim_nemesis *nemesis, dfs_duratio
             return true;
     }
     return false;
+}
+
+static uint32_t count_slowing(const struct sim_nemesis *nemesis, uint32_t host)
+{
+    uint32_t count = 0;
+
+    dfs_list_each(at, &nemesis->injections)
+    {
+        const struct sim_injection *injection = dfs_container_of_const(at, struct sim_injection, link);
+        const enum sim_fault_kind kind = injection->fault->kind;
+
+        if (kind == SIM_FAULT_DISK_SLOW || kind == SIM_FAULT_SYNC_SLOW)
+            count += !injection->undone && sim_host_set_has(&injection->touched, host);
+    }
+    return count;
+}
+
+bool sim_nemesis_only_slows_metadata(const struct sim_nemesis *nemesis, dfs_duration_ns lately)
+{
+    const struct sim_run *run = nemesis->run;
+    const struct sim_host_counts counts = sim_scenario_hosts(run->scenario);
+
+    for (uint32_t i = 0; i < sim_metas_count(counts); i++) {
+        const uint32_t host = sim_host_meta(counts, i);
+        const struct sim_touch *touch = &nemesis->touches[host];
+
+        if (!sim_host_is_up(sim_run_host(run, host)) || touch->in_force > count_slowing(nemesis, host) ||
+            has_ended_lately(nemesis, touch, lately))
+            return false;
+    }
+    for (uint32_t i = 0; run->cluster->log != NULL && i < sim_journal_places(counts); i++) {
+        if (is_touched(nemesis, sim_host_journal(counts) + i, lately))
+            return false;
+    }
+    return true;
 }
 
 bool sim_nemesis_destroyed_metadata(const struct sim_nemesis *nemesis)

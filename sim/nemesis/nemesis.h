@@ -55,6 +55,9 @@ bool sim_nemesis_touches(const struct sim_nemesis *nemesis, uint32_t host, dfs_d
 /* The same for metadata. Of several servers it means the one that leads and the journal, and with `lately` any of them. */
 bool sim_nemesis_touches_metadata(const struct sim_nemesis *nemesis, dfs_duration_ns lately);
 
+/* Whether slow disks are the only faults of the metadata servers and their journal, now and within `lately`. */
+bool sim_nemesis_only_slows_metadata(const struct sim_nemesis *nemesis, dfs_duration_ns lately);
+
 /* Whether data of metadata may be lost for good. Several servers lose none: it is in their journal. */
 bool sim_nemesis_destroyed_metadata(const struct sim_nemesis *nemesis);
 

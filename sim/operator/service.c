@@ -8,6 +8,7 @@
  * A host consists of the servers that share an IP address.
  */
 #include "core/base/mem.h"
+#include "core/base/minmax.h"
 #include "net_sim/partition.h"
 #include "net_sim/prf.h"
 #include "sim/nemesis/heal.h"
@@ -25,6 +26,8 @@
 #define SAFE_POLLS 140 /* servers rehearse their start once a minute */
 #define MTU_BYTES 576
 #define SLOW_FACTOR 30
+#define VERY_SLOW_NS DFS_SECONDS
+#define HEALING_NS (150 * DFS_SECONDS) /* for a slow leader to hand over, and for the checker `health` */
 
 #define OF(ROLE) (1u << DFS_ROLE_##ROLE)
 #define OF_ALL (OF(AUTH) | OF(META) | OF(DATA))
@@ -60,13 +63,13 @@ static const struct outage {
     {"could not receive", OF_ALL, TO_HOST, {.kind = SIM_FAULT_PARTITION, .one_way = true}},
     {"refused new connections", OF(DATA), TO_HOST, {.kind = SIM_FAULT_PARTITION, .one_way = true, .firewall = true}},
     {"had a hung disk", OF(META) | OF(DATA), ONE_SERVER, {.kind = SIM_FAULT_DISK_SLOW, .factor = 1000000}},
-    /* A leader stays in office with a slow disk. */
-    {"had a slow disk", OF(DATA), ONE_SERVER, {.kind = SIM_FAULT_DISK_SLOW, .factor = SLOW_FACTOR}},
+    {"had a slow disk", OF(META) | OF(DATA), ONE_SERVER, {.kind = SIM_FAULT_DISK_SLOW, .factor = SLOW_FACTOR}},
+    {"synced very slowly", OF(META), ONE_SERVER, {.kind = SIM_FAULT_SYNC_SLOW}},
     {"had a failed disk", OF(META) | OF(DATA), ONE_SERVER, {.kind = SIM_FAULT_DISK_ERROR}},
     {"had an unreadable disk", OF(DATA), ONE_SERVER, {.kind = SIM_FAULT_DISK_ERROR, .operation = 1 + DFS_DISK_READ}},
     {"had a full disk", OF(META) | OF(DATA), ONE_SERVER, {.kind = SIM_FAULT_DISK_FULL}},
     {"had no inodes", OF(DATA), ONE_SERVER, {.kind = SIM_FAULT_DISK_FULL, .inodes = true}},
-#define TOLERATED 14
+#define TOLERATED 15
     /* Only a restart meets these, so the status must announce them. */
     {"had damaged files", OF_ALL, ONE_SERVER, {.kind = SIM_FAULT_BIT_ROT, .startup = true}},
     {"had damaged files", OF(META), ONE_SERVER, {.kind = SIM_FAULT_BIT_ROT, .startup = true}},
@@ -156,6 +159,8 @@ static void fail(struct sim_service *self, const struct outage *outage, const st
                               .operation = outage->is.operation};
     struct sim_host_refs *hosts = &fault.hosts;
 
+    if (fault.kind == SIM_FAULT_SYNC_SLOW) /* a sync then takes about a second, so the disk does not hang */
+        fault.factor = (int64_t)(VERY_SLOW_NS / dfs_max(sim_disk_sync_ns(node->disk).max, DFS_MICROSECONDS)) + 1;
     if (fault.kind == SIM_FAULT_PARTITION) {
         const bool is_hidden = outage >= outages + TOLERATED;
 
@@ -309,6 +314,11 @@ static void fail_while_safe(struct sim_service *self, const struct outage *outag
     sim_probes_run(&self->probes);
     if (outage->reach == ONE_SERVER && node->role == DFS_ROLE_META)
         sim_console_sleep(self->console, NOTICE_NS);
+    if (outage->is.kind == SIM_FAULT_SYNC_SLOW) {
+        sim_console_sleep(self->console, HEALING_NS);
+        sim_probes_run(&self->probes);
+        return;
+    }
     if (!self->probes.are_timed || draw(self, 3) != 0)
         return;
     if (outage < outages + DEATHS)

@@ -19,6 +19,9 @@
 /* Of its quota. The journal alone stays below this. */
 #define ETCD_NEARLY_FULL_PERCENT 75
 
+/* A disk that is this slow is reported even if no other is faster. */
+#define VERY_SLOW_MS 1000
+
 static void check_metadata_disk(const struct meta_saying *saying, const char *label, struct dfs_w_disk disk, bool leads)
 {
     if (disk.state == DFS_DISK_STATE_FULL && leads)
@@ -31,6 +34,17 @@ static void check_metadata_disk(const struct meta_saying *saying, const char *la
         meta_say(saying, META_CHECK_METADATA_DISK_NEARLY_FULL, NULL,
                  "the metadata server %s: its disk is nearly full, with %llu MB free", label,
                  (unsigned long long)(disk.free_bytes / 1000000));
+}
+
+/* `server` is NULL for this one. */
+static void check_disk_speed(const struct meta_saying *saying, const char *label, const struct meta_server *server)
+{
+    const struct meta_sync_time time = meta_sync_time_of(saying->meta, server);
+
+    if (time.is_slow && (time.ms >= VERY_SLOW_MS || meta_disk_lags(saying->meta, server)))
+        meta_say(saying, META_CHECK_METADATA_DISK_SLOW, NULL,
+                 "the metadata server %s: its disk takes %u ms for each sync%s", label, time.ms,
+                 server == NULL ? ", and it is the leader" : "");
 }
 
 /* `obstacle` may be NULL. The public page shows no text of these checks, because it may name files. */
@@ -79,6 +93,7 @@ static void check_own_host(const struct meta_saying *saying)
     else
         (void)meta_server_label(reported != NULL ? reported : &unnamed, label);
     check_metadata_disk(saying, label, meta_own_disk_report(meta), true);
+    check_disk_speed(saying, label, NULL);
     check_host(saying, label, &meta->config.node, &meta->config.host.unreached_member);
 }
 
@@ -170,6 +185,7 @@ static void check_running_standby(const struct meta_saying *saying, const struct
         meta_say(saying, META_CHECK_STANDBY_UNREACHABLE, NULL, "%sit is running, but data server %s %s it", whose,
                  meta_node_label(meta, stranded, name),
                  dfs_reach_words(meta_rejoin_reach(meta, stranded, &server->id)));
+    check_disk_speed(saying, label, server);
     check_host(saying, label, &server->id, &server->told.unreached_member);
     if (host == NULL || meta_auth_primary_skew_s(&meta->hello->primary, &host->auth) == 0) /* once for each host */
         check_clock(saying, whose, meta_server_skew_s(server));

@@ -1,9 +1,10 @@
 #include "core/meta/admin/handover.h"
 
+#include "core/env/marks.h"
 #include "core/meta/access/audit.h"
 #include "core/meta/access/hello.h"
 #include "core/meta/admit/admit.h"
-#include "core/meta/failover/stream.h"
+#include "core/meta/failover/in_sync.h"
 #include "core/meta/journal/lead.h"
 #include "core/meta/members/rejoin.h"
 #include "core/meta/nodes/table.h"
@@ -33,6 +34,8 @@
 /* The successor of an isolated leader may have the same problem. It keeps the term for this long, unless a new problem
  * arises, so that the term does not move back and forth. */
 #define CALLED_NS (120 * DFS_SECONDS)
+/* If a successor's disk is slow within CALLED_NS, the leader's load may be the cause. It then stays for this long. */
+#define SLOW_SUCCESSOR_NS (3600 * DFS_SECONDS)
 
 static bool can_lead(const struct dfs_meta *meta, const struct meta_server *server)
 {
@@ -153,6 +156,8 @@ static unsigned rank_of(const struct dfs_meta *meta, const struct meta_server *s
     if (meta_standby_is_unreachable(meta, server) ||
         (meta->lead->was_called && dfs_id_equal(&server->id, &meta->lead->predecessor)))
         return 1; /* it may be isolated */
+    if (meta_disk_lags(meta, server))
+        return 1;
     return server->told.disk.state == DFS_DISK_STATE_OK ? 3 : 2;
 }
 
@@ -164,8 +169,9 @@ static bool comes_before(const struct dfs_meta *meta, const struct dfs_id *a, co
     return is_a_later != (dfs_id_compare(b, &meta->config.node) > 0) ? is_a_later : dfs_id_compare(a, b) < 0;
 }
 
-/* NULL: none can take over. */
-static const struct meta_server *best_standby(const struct dfs_meta *meta)
+/* Among those that meet the condition, unless that is NULL. Returns NULL if none can take over. */
+static const struct meta_server *best_standby(const struct dfs_meta *meta,
+                                              bool (*condition)(const struct dfs_meta *, const struct meta_server *))
 {
     const struct meta_server *best = NULL;
     unsigned best_rank = 0;
@@ -173,6 +179,8 @@ static const struct meta_server *best_standby(const struct dfs_meta *meta)
     for (uint32_t i = 0; i < meta->servers->count; i++) {
         const unsigned rank = rank_of(meta, &meta->servers->at[i]);
 
+        if (condition != nullptr && !condition(meta, &meta->servers->at[i]))
+            continue;
         if (rank > best_rank ||
             (rank == best_rank && rank > 0 && comes_before(meta, &meta->servers->at[i].id, &best->id))) {
             best = &meta->servers->at[i];
@@ -208,7 +216,7 @@ static void check_heartbeats(struct dfs_meta *meta)
         return;
     handover->count_at = meta->fair + meta->config.heartbeat_interval_ns;
     handover->deafness = are_most_stuck(meta) ? handover->deafness + 1 : 0;
-    const struct meta_server *best = handover->deafness >= DEAF_INTERVALS ? best_standby(meta) : NULL;
+    const struct meta_server *best = handover->deafness >= DEAF_INTERVALS ? best_standby(meta, nullptr) : NULL;
 
     if (best == NULL)
         return;
@@ -256,7 +264,7 @@ static void check_disk(struct dfs_meta *meta)
         handover->fit_at = meta->fair;
     if (meta->fair - handover->fit_at < UNFIT_NS || meta->fair < handover->stays_until)
         return;
-    const struct meta_server *best = best_standby(meta);
+    const struct meta_server *best = best_standby(meta, nullptr);
 
     if (best == NULL || !could_successor_commit(meta))
         return;
@@ -264,11 +272,50 @@ static void check_disk(struct dfs_meta *meta)
     begin(meta, best, reason);
 }
 
+static bool is_much_faster(const struct dfs_meta *meta, const struct meta_server *server)
+{
+    return rank_of(meta, server) > 1 &&
+           meta_sync_is_much_slower(meta_sync_time_of(meta, nullptr), meta_sync_time_of(meta, server));
+}
+
+/* Commits wait for the whole in-sync set, so a handover helps only if a set can be formed without this server. */
+static bool has_enough_faster(const struct dfs_meta *meta)
+{
+    uint32_t faster = 0;
+
+    for (uint32_t i = 0; i < meta->servers->count; i++)
+        faster += is_much_faster(meta, &meta->servers->at[i]);
+    return faster > (meta_lead_streams(meta->lead) ? meta_in_sync_wanted(meta->servers->count) : 0);
+}
+
+static void check_speed(struct dfs_meta *meta)
+{
+    struct meta_handover *handover = meta->handover;
+    const struct meta_sync_time own = meta_sync_time_of(meta, nullptr);
+    char reason[96];
+
+    if (!own.is_slow)
+        return;
+    if (meta->lead->was_named && meta->fair - handover->led_at < CALLED_NS && handover->slow_stays_until == 0) {
+        DFS_MARK(&meta->env, JOURNAL_SLOW_SUCCESSOR_STAYS);
+        handover->slow_stays_until = meta->fair + SLOW_SUCCESSOR_NS;
+    }
+    if (meta->fair < handover->slow_stays_until || !has_enough_faster(meta))
+        return;
+    const struct meta_server *best = best_standby(meta, is_much_faster);
+
+    DFS_ASSERT(best != nullptr);
+    DFS_MARK(&meta->env, JOURNAL_SLOW_LEADER_LEAVES);
+    (void)snprintf(reason, sizeof reason, "its disk takes %u ms for a sync, and this server's takes %u ms",
+                   meta_sync_time_of(meta, best).ms, own.ms);
+    begin(meta, best, reason);
+}
+
 /* The leader's clock decides whether tokens are valid. */
 static void check_clock(struct dfs_meta *meta)
 {
     const struct meta_server *best =
-        meta_auth_primary_own_clock_is_wrong(meta, &meta->hello->primary) ? best_standby(meta) : NULL;
+        meta_auth_primary_own_clock_is_wrong(meta, &meta->hello->primary) ? best_standby(meta, nullptr) : NULL;
 
     if (best != NULL)
         begin(meta, best, "this server's clock differs from those of the other control hosts");
@@ -281,10 +328,11 @@ static void rate_standbys(struct dfs_meta *meta)
         return;
     meta->handover->rated = meta->servers->hearings;
     for (uint32_t i = 0; i < meta->servers->count; i++) {
-        struct meta_follower *follower = meta_stream_find(meta, &meta->servers->at[i].id);
+        const struct meta_server *server = &meta->servers->at[i];
+        struct meta_follower *follower = meta_stream_find(meta, &server->id);
 
         if (follower != NULL)
-            follower->is_unfit = !meta_standby_is_fit(meta, &meta->servers->at[i]);
+            follower->is_unfit = !meta_standby_is_fit(meta, server) || meta_disk_lags(meta, server);
     }
 }
 
@@ -295,7 +343,7 @@ static void check_leadership(struct dfs_meta *meta)
     if (handover->reached_at == 0) {
         /* Data servers may be in their longest back-off. */
         handover->reached_at = meta->fair + DFS_REJOIN_INTERVALS_MAX * meta->config.heartbeat_interval_ns;
-        handover->fit_at = meta->fair;
+        handover->fit_at = handover->led_at = meta->fair;
         handover->keeps_few_until = handover->stays_until = meta->lead->was_called ? meta->fair + CALLED_NS : 0;
     }
     rate_standbys(meta);
@@ -306,6 +354,8 @@ static void check_leadership(struct dfs_meta *meta)
         check_probes(meta);
     if (meta_is_serving(meta))
         check_disk(meta);
+    if (meta_is_serving(meta))
+        check_speed(meta);
     if (meta_is_serving(meta))
         check_clock(meta);
 }

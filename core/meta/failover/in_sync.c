@@ -31,6 +31,11 @@ bool meta_follower_keeps_up(const struct dfs_meta *meta, const struct meta_follo
            !has_owed_for(meta, follower, meta->config.lead_timeout_ns);
 }
 
+uint32_t meta_in_sync_wanted(uint32_t servers)
+{
+    return servers >= SERVERS_FOR_THREE_COPIES ? 2 : 1;
+}
+
 /* What the set lacks ----------------------------------------------------------------------------------------------- */
 
 /* From best to worst. */
@@ -100,7 +105,7 @@ static enum change change_of(bool one_joins, bool one_leaves)
 static struct plan plan_of(const struct dfs_meta *meta, const struct meta_standbys *members)
 {
     const struct meta_lead *lead = meta->lead;
-    const uint32_t wanted = meta->servers->count >= SERVERS_FOR_THREE_COPIES ? 2 : 1;
+    const uint32_t wanted = meta_in_sync_wanted(meta->servers->count);
     struct plan plan = {.worst = MEMBER_WELL};
 
     if (!dfs_id_is_zero(&lead->successor) && !meta_term_includes(&lead->term, &lead->successor))

@@ -25,6 +25,9 @@ bool meta_follower_keeps_up(const struct dfs_meta *meta, const struct meta_follo
 /* Of the leader's knowledge of a server. */
 enum dfs_standby_role meta_in_sync_role(const struct dfs_meta *meta, const struct dfs_id *id);
 
+/* How many standbys should be in sync, in a cluster of so many servers. */
+uint32_t meta_in_sync_wanted(uint32_t servers);
+
 /* Whether the leader may become the only member, in a cluster of so many servers. */
 static inline bool meta_in_sync_allows_one(uint32_t servers)
 {

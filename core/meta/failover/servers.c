@@ -97,7 +97,9 @@ static void tell(struct dfs_meta *meta)
                                .echoes = true,
                                .obstacle = obstacle.kind,
                                .obstacle_words = dfs_text_of(obstacle.words),
-                               .position = meta_tail_position(meta->journal)};
+                               .position = meta_tail_position(meta->journal),
+                               .sync_ms = meta->own_disk->speed.figure.ms,
+                               .is_slow = meta->own_disk->speed.figure.is_slow};
     uint8_t bytes[DFS_LOG_RECORD_BYTES_MAX];
     struct dfs_wr w = dfs_wr_make(bytes, sizeof bytes);
 

@@ -225,7 +225,8 @@ void meta_lead_claim(struct meta_lead *lead, uint64_t epoch, uint64_t first)
 
     if (meta_lead_streams(lead) && !lead->replaces)
         inherit_set(lead, &term);
-    lead->was_called = lead->term.was_isolated != 0 && dfs_id_equal(&lead->term.successor, &lead->who.node);
+    lead->was_named = dfs_id_equal(&lead->term.successor, &lead->who.node);
+    lead->was_called = lead->was_named && lead->term.was_isolated != 0;
     lead->predecessor = lead->term.node;
     if (lead->phase == META_LEAD_FOLLOWING)
         enter(lead, META_LEAD_CLAIMING, "timeout");

@@ -82,7 +82,8 @@ struct meta_lead {
 
     struct dfs_id successor;   /* gets the term when it is released; zeros: any server */
     bool is_isolated;          /* the reason for that: data servers cannot reach this server */
-    bool was_called;           /* the previous leader named this server for that reason */
+    bool was_named;            /* the previous leader handed over to this server */
+    bool was_called;           /* it did so for that reason */
     struct dfs_id predecessor; /* that leader */
     bool yields;               /* other standbys are better suited, so this one claims later */
     bool has_led;              /* this process has had the term */

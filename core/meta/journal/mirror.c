@@ -19,6 +19,9 @@
 #define ZEROS_BYTES ((size_t)128 * 1024)
 #define RESERVE_BYTES (2 * ZEROS_BYTES)
 
+/* A sync of a file without changes need not reach the disk. */
+#define TEST_BYTES 512
+
 #define RETRY_FIRST_NS (50 * DFS_MILLISECONDS)
 #define RETRY_MOST_NS (5 * DFS_SECONDS)
 
@@ -136,21 +139,34 @@ static void file_begin(struct meta_mirror *mirror, struct chunk *chunk)
 }
 
 /* Operations on one file are done in order, so later batches overwrite them. */
+static void zeros_submit(struct meta_mirror *mirror, uint64_t offset, size_t length)
+{
+    if (mirror->zeros == NULL) {
+        mirror->zeros = dfs_buf_new_forced(&mirror->pool, ZEROS_BYTES);
+        memset(mirror->zeros->bytes, 0, ZEROS_BYTES);
+    }
+    submit(mirror, mirror->file,
+           (struct dfs_disk_op){
+               .verb = DFS_DISK_WRITE, .token = IGNORED_BIT, .buf = mirror->zeros, .offset = offset, .length = length});
+}
+
 static void zeros_write(struct meta_mirror *mirror)
 {
     const uint64_t from = dfs_max(mirror->offset, mirror->zeroed_to);
 
     if (!mirror->is_vital || mirror->offset < ZEROS_BYTES || from - mirror->offset >= ZEROS_BYTES)
         return;
-    if (mirror->zeros == NULL) {
-        mirror->zeros = dfs_buf_new_forced(&mirror->pool, ZEROS_BYTES);
-        memset(mirror->zeros->bytes, 0, ZEROS_BYTES);
-    }
     mirror->zeroed_to = from + ZEROS_BYTES;
-    submit(
-        mirror, mirror->file,
-        (struct dfs_disk_op){
-            .verb = DFS_DISK_WRITE, .token = IGNORED_BIT, .buf = mirror->zeros, .offset = from, .length = ZEROS_BYTES});
+    zeros_submit(mirror, from, ZEROS_BYTES);
+}
+
+bool meta_mirror_test(struct meta_mirror *mirror)
+{
+    if (mirror->file == 0 || mirror->broken || !meta_mirror_is_flushed(mirror))
+        return false;
+    zeros_submit(mirror, mirror->offset, TEST_BYTES);
+    begin(mirror, (struct dfs_disk_op){.verb = DFS_DISK_SYNC});
+    return true;
 }
 
 void meta_mirror_trim(struct meta_mirror *mirror, uint64_t first)

@@ -84,6 +84,9 @@ static inline bool meta_mirror_is_flushed(const struct meta_mirror *mirror)
     return !mirror->busy && dfs_list_empty(&mirror->queue) && mirror->sync_at == DFS_NEVER;
 }
 
+/* Writes and syncs a few zeros after the last batch, so that an idle disk can be timed. false: it cannot now. */
+bool meta_mirror_test(struct meta_mirror *mirror);
+
 /* Called at the end of each step. `hurry`: something waits for the sync. Returns the next deadline. */
 dfs_time_ns meta_mirror_step(struct meta_mirror *mirror, dfs_time_ns now, bool hurry);
 void meta_mirror_on_disk(struct meta_mirror *mirror, const struct dfs_disk_done *done, dfs_time_ns now);

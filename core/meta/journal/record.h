@@ -362,7 +362,7 @@
  * this standby for the leader since its last report. release: see core/wire/release.h.
  * http, auth_http: as in struct dfs_meta_config. wall_s: its clock; 0: not known.
  * missing_key, unreached_member: struct dfs_meta_host. echoes: it answers ECHO. The next two: struct dfs_obstacle.
- * position: see meta_tail_position; 0: not known. */
+ * position: see meta_tail_position; 0: not known. sync_ms, is_slow: struct meta_sync_time. */
 #define META_TOLD_SETTINGS_BYTES 80
 #define META_FIELDS_R_TOLD(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ADDR(S, addr) DFS_U64(NUM, S, applied) DFS_U64(NUM, S, checkpoint) DFS_U64(NUM, S, count) DFS_U32(NUM, S, nodes) DFS_BOOL(NUM, S, leads) \
@@ -372,7 +372,7 @@
     TEXT(S, name, DFS_SERVER_NAME_BYTES_MAX) DFS_U32(NUM, S, release) PART(S, disk, disk) \
     ADDR(S, http) ADDR(S, auth_http) DFS_U64(NUM, S, wall_s) DFS_U8(NUM, S, missing_key) ADDR(S, unreached_member) \
     DFS_BOOL(NUM, S, echoes) DFS_U8(NUM, S, obstacle) TEXT(S, obstacle_words, DFS_OBSTACLE_BYTES_MAX) \
-    DFS_U64(NUM, S, position)
+    DFS_U64(NUM, S, position) DFS_U32(NUM, S, sync_ms) DFS_BOOL(NUM, S, is_slow)
 
 /* clang-format on */
 

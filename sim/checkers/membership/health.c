@@ -2,6 +2,7 @@
  * health: the leader's status tells the truth about lasting failures. Once nothing has changed for a minute:
  *
  *   - It names each data server that cannot connect with its peers, or whose disk is full, unreadable or very slow.
+ *   - It reports each metadata disk that has been syncing very slowly for some time, and no fast one.
  *   - It calls no server unreachable that its peers can reach, and accuses no disk without a fault.
  *   - Every block survives as many failures as it says.
  *   - No PUT fails for lack of servers or space while it reports no problem.
@@ -24,6 +25,12 @@
 #define VERY_SLOW_NS DFS_SECONDS
 #define FAST_NS (20 * DFS_MILLISECONDS)
 
+/* A metadata server whose syncs take longer is as good as stopped. */
+#define HUNG_NS (2 * DFS_SECONDS)
+/* A disk that has synced for so long, without a longer pause, has shown its speed. */
+#define SYNCING_NS (100 * DFS_SECONDS)
+#define SYNC_PAUSE_NS (15 * DFS_SECONDS)
+
 /* A status with this many findings may have left some out. */
 #define FINDINGS_MAX 48
 
@@ -31,6 +38,10 @@ struct state {
     dfs_time_ns changed_at; /* a fault, a host or the leader */
     dfs_time_ns due;
     struct sim_host_set rotten; /* data servers on which damage may still be found */
+    struct syncing {
+        dfs_time_ns from;
+        dfs_time_ns to;
+    } syncing[SIM_METADATA_MAX]; /* the latest series of syncs of each metadata server */
 };
 
 static void note_change(const struct sim_run *run, struct state *state)
@@ -233,13 +244,62 @@ static void check_losses(struct sim_run *run, const struct dfs_m_health_done *he
                           health->losses_survivable, survey.least);
 }
 
+static void note_sync(const struct sim_run *run, struct state *state, const struct sim_host *host)
+{
+    const dfs_time_ns now = sim_world_now(run->world);
+
+    for (uint32_t i = 0; i < sim_cluster_metas(run->cluster); i++) {
+        struct syncing *syncing = &state->syncing[i];
+
+        if (sim_cluster_meta_node(run->cluster, i)->host != host)
+            continue;
+        if (syncing->from <= state->changed_at || now - syncing->to > SYNC_PAUSE_NS)
+            syncing->from = now;
+        syncing->to = now;
+    }
+}
+
+static void check_metadata_disks(struct sim_run *run, const struct state *state, const struct dfs_m_health_done *health)
+{
+    const uint32_t reported = sim_findings(health, "METADATA_DISK_SLOW", NULL);
+    uint32_t very_slow = 0;
+    uint32_t not_fast = 0;
+
+    for (uint32_t i = 0; i < sim_cluster_metas(run->cluster); i++) {
+        const struct sim_node *node = sim_cluster_meta_node(run->cluster, i);
+        const struct sim_range sync = sim_disk_sync_ns(node->disk);
+        const struct syncing *syncing = &state->syncing[i];
+        const bool has_shown = syncing->from > state->changed_at && syncing->to - syncing->from >= SYNCING_NS &&
+                               sim_world_now(run->world) - syncing->to <= SYNC_PAUSE_NS;
+
+        very_slow += has_shown && sync.min >= VERY_SLOW_NS && !node->may_be_revoked;
+        /* An idle server with a local journal keeps its figure for a minute. */
+        not_fast += sync.max > FAST_NS || sim_disk_read_ns(node->disk, 0) > FAST_NS ||
+                    sim_nemesis_touches(run->nemesis, sim_host_index(node->host), 2 * NOTICE_NS);
+    }
+    if (reported < very_slow || reported > not_fast)
+        sim_run_violation(run, "health", sim_cluster_meta_host(run->cluster),
+                          "the status reports %u slow metadata disks, but %u are very slow, and %u may be slow",
+                          reported, very_slow, not_fast);
+}
+
+static bool has_metadata_fault(const struct sim_run *run)
+{
+    if (!sim_nemesis_touches_metadata(run->nemesis, NOTICE_NS))
+        return false;
+    for (uint32_t i = 0; i < sim_cluster_metas(run->cluster); i++) {
+        if (sim_disk_sync_ns(sim_cluster_meta_node(run->cluster, i)->disk).max > HUNG_NS)
+            return true;
+    }
+    return !sim_nemesis_only_slows_metadata(run->nemesis, NOTICE_NS);
+}
+
 /* NULL: there is no leader. */
 static struct dfs_meta_status *status_of(const struct sim_run *run)
 {
     const struct dfs_meta *meta = sim_cluster_meta(run->cluster);
 
-    if (meta == NULL || run->nemesis == NULL ||
-        SIM_EXEMPT(run, HEALTH_METADATA_FAULT, sim_nemesis_touches_metadata(run->nemesis, NOTICE_NS)))
+    if (meta == NULL || run->nemesis == NULL || SIM_EXEMPT(run, HEALTH_METADATA_FAULT, has_metadata_fault(run)))
         return NULL;
     struct dfs_meta_status *status = dfs_meta_status_new(meta, true);
 
@@ -256,7 +316,9 @@ static void after_step(struct sim_run *run, void *arg, struct sim_host *host, co
     struct state *state = arg;
     const dfs_time_ns now = sim_world_now(run->world);
 
-    (void)host, (void)event, (void)deadline;
+    (void)deadline;
+    if (event->kind == DFS_EV_DISK && event->disk.verb == DFS_DISK_SYNC)
+        note_sync(run, state, host);
     if (state->due == 0 || now < state->due)
         return;
     state->due = now + (now - state->changed_at) / 4; /* long runs have many blocks */
@@ -268,6 +330,7 @@ static void after_step(struct sim_run *run, void *arg, struct sim_host *host, co
         if (is_member(run, i))
             check_server(run, state, &status->health, i);
     }
+    check_metadata_disks(run, state, &status->health);
     if (status->health.losses_survivable > 0 && status->health.under == 0)
         check_losses(run, &status->health);
     dfs_meta_status_free(status);
