@@ -921,6 +921,14 @@ static bool may_hedge(const struct client_get_block *block)
     return may_ask_any(block, replicas_in_use(block)) && !dfs_client_request_is_running(&block->plan);
 }
 
+/* If several servers are late although their connections deliver, the link is full, and a hedge would add to that. */
+static dfs_time_ns last_heard(const struct client_get_block *block, const struct client_stream *stream)
+{
+    if (readers_count(block) == 1 || stream->node == NULL)
+        return stream->heard_at;
+    return dfs_time_max(stream->heard_at, stream->node->heard_at);
+}
+
 /* When all servers that are being read will be late, unless they send more. DFS_NEVER: nothing can be done then. */
 static dfs_time_ns hedge_at(const struct client_get_block *block)
 {
@@ -930,7 +938,7 @@ static dfs_time_ns hedge_at(const struct client_get_block *block)
         const struct client_reader *reader = &block->readers[i];
 
         if (reader->stream != NULL)
-            heard_at = dfs_time_max(heard_at, reader->stream->heard_at);
+            heard_at = dfs_time_max(heard_at, last_heard(block, reader->stream));
         else if (reader_is_active(reader))
             return DFS_NEVER; /* its last frames are being verified */
     }
