@@ -1,5 +1,7 @@
 /* dfs-data: a data server. */
 #include "apps/common/daemon/daemon.h"
+#include "apps/common/os/file.h"
+#include "apps/common/owned.h"
 #include "apps/common/release.h"
 #include "core/base/hash.h"
 #include "core/setup/setup.h"
@@ -24,6 +26,17 @@ static uint64_t filesystem_of(const char *directory)
     return count > 0 && stat(directory, &about) == 0 ? dfs_hash64(about.st_dev, boot, count) : 0;
 }
 
+/* The system disk is the one with the server's identity. A file on an overlay may report another device, so this
+ * compares directories. */
+static bool is_on_system_disk(const struct dfs_daemon_config *config)
+{
+    DFS_OWNED char *directory = dfs_path_beside(config->certificate, ".");
+    struct stat identity;
+    struct stat store;
+
+    return stat(directory, &identity) == 0 && stat(config->data_dir, &store) == 0 && identity.st_dev == store.st_dev;
+}
+
 static void *make(const struct dfs_daemon_start *start, const struct dfs_env *env)
 {
     struct dfs_data_config config = {.cluster = start->config->cluster,
@@ -44,6 +57,7 @@ static void *make(const struct dfs_daemon_start *start, const struct dfs_env *en
     (void)snprintf(config.meta_name, sizeof config.meta_name, "%s", start->metadata.name);
     (void)snprintf(config.zone, sizeof config.zone, "%s", start->config->zone);
     config.is_fast = start->config->fast;
+    config.is_on_system_disk = is_on_system_disk(start->config);
     (void)snprintf(config.host, sizeof config.host, "%s", start->config->host);
     (void)snprintf(config.issuer, sizeof config.issuer, "%s", start->config->issuer);
     return dfs_data_new(&config, env);

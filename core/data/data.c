@@ -74,6 +74,7 @@ static void data_on_frame(struct data_writes *writes, struct data_peer *peer, co
     X(VERIFY_SHARDS, verify_shards, FROM_META, verifies) \
     X(BLOCK_COPY, block_copy, FROM_IN, writes) \
     X(BLOCK_READ, block_read, FROM_IN, reads) \
+    X(STORE_ARCHIVE, store_archive, FROM_IN, archives) \
     X(BLOCK_WRITTEN, block_written, FROM_OUT, peers)
 
 #define X(NAME, name, where, part) \
@@ -257,6 +258,7 @@ struct dfs_data *dfs_data_new(const struct dfs_data_config *config, const struct
     data_scrub_init(&data->scrub, server, store, &peers->sending, doubts);
     data_unsynced_init(&data->unsynced, server, store, &peers->sending, doubts);
     data->condition = (struct data_condition){.control = control, .doubts = doubts, .scrub = &data->scrub};
+    data_archives_init(&data->archives, server, store);
     data->rehearsal = dfs_alloc_zero(sizeof *data->rehearsal);
     return data;
 }
@@ -272,6 +274,7 @@ static void retire(struct dfs_data *data)
     data_unsynced_stop(&data->unsynced);
     data_verifies_stop(&data->verifies);
     data_removals_stop(&data->removals);
+    data_archives_stop(&data->archives);
     data_control_halt(&data->control);
     data_peers_stop(&data->peers);
     data_store_stop(&data->store);

@@ -26,6 +26,7 @@ struct dfs_data_config {
     char host[DFS_HOST_NAME_BYTES_MAX + 1]; /* "": metadata uses the IP address of `addr` */
     uint64_t filesystem;                    /* equal for data servers on one file system; 0: not known */
     bool is_fast;                           /* its disk belongs to the storage class fast */
+    bool is_on_system_disk;                 /* its store would be lost with the host's configuration */
     char issuer[64];
     uint64_t capacity_bytes; /* 0: what the disk says */
     uint32_t reserve_ppb;

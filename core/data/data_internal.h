@@ -13,6 +13,7 @@
 #ifndef DFS_CORE_DATA_DATA_INTERNAL_H
 #define DFS_CORE_DATA_DATA_INTERNAL_H
 
+#include "core/data/blocks/archives.h"
 #include "core/data/blocks/block_read.h"
 #include "core/data/blocks/condition.h"
 #include "core/data/blocks/copy.h"
@@ -40,6 +41,7 @@ struct dfs_data {
     struct data_scrub scrub;
     struct data_unsynced unsynced;
     struct data_condition condition;
+    struct data_archives archives;
     struct data_rehearsal *rehearsal;
 };
 

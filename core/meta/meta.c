@@ -426,6 +426,7 @@ static void on_disk(struct dfs_meta *meta, const struct dfs_disk_done *done)
         return;
     case META_DISK_CHECKPOINT:
         meta_checkpoint_on_disk(meta, done);
+        meta_backup_note_progress(meta, done->status);
         checkpoint_ended(meta);
         return;
     case META_DISK_SPACE:
@@ -439,6 +440,7 @@ static void on_disk(struct dfs_meta *meta, const struct dfs_disk_done *done)
         return;
     case META_DISK_EXPORT:
         meta_export_on_disk(meta, done);
+        meta_backup_note_progress(meta, done->status);
         export_ended(meta);
         return;
     case META_DISK_FETCH:

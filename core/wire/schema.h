@@ -416,7 +416,11 @@
     /* Unfinished files */ \
     REQUEST(281, FINISH, finish, ONE, "A mount reports that the writer of a new content has closed or synced the file.", \
             STATUS, INTENT, DFS_QUIET, "finish") \
-    EXTENDED(282, CHANGED_2, CHANGED, changed, SUBSET, "The outcome of a change, with a reason that programs act on.")
+    EXTENDED(282, CHANGED_2, CHANGED, changed, SUBSET, "The outcome of a change, with a reason that programs act on.") \
+    /* Backups */ \
+    REPLY(283, BACKUP_PENDING, backup_pending, ONE, "A backup's checkpoint has advanced, but is not complete yet.") \
+    MESSAGE(284, STORE_ARCHIVE, store_archive, ONE, "A control host sends a chunk of a backup archive.") \
+    MESSAGE(285, ARCHIVE_STORED, archive_stored, ONE, "A data server reports how much of a backup archive it has.")
 
 /* The flags of a REQUEST. */
 #define DFS_ONCE 1u         /* the client draws the field `operation`, so that a retry is not applied twice */

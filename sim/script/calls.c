@@ -192,6 +192,8 @@ static void attach_data(struct sim_script *script, struct script_call *call, voi
             (struct dfs_client_put){.source = call->id, .size_bytes = call->data.count};
     } else if (call->code == DFS_CLIENT_GET) {
         *(struct dfs_client_get *)argument = (struct dfs_client_get){.sink = call->id};
+    } else if (call->code == DFS_CLIENT_TAKE_BACKUP) {
+        *(struct dfs_client_backup *)argument = (struct dfs_client_backup){.sink = call->id};
     } else if (call->code == DFS_FILES_SET_XATTR) {
         *(struct dfs_files_xattr *)argument =
             (struct dfs_files_xattr){.value = call->data.at, .value_bytes = call->data.count};

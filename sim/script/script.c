@@ -69,8 +69,9 @@ static void judge(struct sim_script *script, const struct script_words *expected
 
 static const struct script_action *find_action(const char *name)
 {
-    static const struct script_action *const tables[] = {
-        script_host_actions, script_disk_actions, script_record_actions, script_traffic_actions, script_auth_actions};
+    static const struct script_action *const tables[] = {script_host_actions,   script_disk_actions,
+                                                         script_record_actions, script_traffic_actions,
+                                                         script_auth_actions,   script_archive_actions};
 
     for (size_t i = 0; i < SCRIPT_COUNT(tables); i++) {
         for (const struct script_action *action = tables[i]; action->name != NULL; action++) {

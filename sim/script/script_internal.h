@@ -73,7 +73,7 @@ struct script_action {
     void (*run)(struct sim_script *script, struct sim_host *host, const struct script_words *words);
 };
 extern const struct script_action script_host_actions[], script_disk_actions[], script_record_actions[],
-    script_traffic_actions[], script_auth_actions[];
+    script_traffic_actions[], script_auth_actions[], script_archive_actions[];
 
 /* words.c */
 void script_fail(struct sim_script *script, const char *format, ...) __attribute__((format(printf, 2, 3)));

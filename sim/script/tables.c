@@ -125,6 +125,9 @@ static const struct dfs_layout client_login = LAYOUT(STRING(user), STRING(passwo
 static const struct dfs_layout client_token =
     LAYOUT(STRING(token), NUM(expires_s), STRING(user), STRING(secret), NUM(is_credential), NUM(is_renewal));
 #undef TYPE
+#define TYPE struct dfs_client_backup
+static const struct dfs_layout client_backup = LAYOUT(NUM(sink));
+#undef TYPE
 #define TYPE struct dfs_client_access_key
 static const struct dfs_layout client_access_key = LAYOUT(STRING(key));
 #undef TYPE
@@ -203,7 +206,7 @@ static const struct dfs_layout obstacle = LAYOUT(NUM(kind), CHARS(words));
 #define TYPE struct dfs_data_config
 static const struct dfs_layout data_config =
     LAYOUT(ID(cluster), CHARS(name), CHARS(zone), CHARS(host), NUM(filesystem), NUM(capacity_bytes), NUM(conns_max),
-           NUM(accept_older_journal), NUM(pool_bytes), NUM(frame_bytes), CHARS(issuer));
+           NUM(accept_older_journal), NUM(pool_bytes), NUM(frame_bytes), CHARS(issuer), NUM(is_on_system_disk));
 #undef TYPE
 static const struct dfs_layout none = {.fields = (const struct dfs_field[1]){{0}}};
 
@@ -239,6 +242,7 @@ static const struct script_command commands[] = {
     CLIENT(PUT, client_put, "path= rereadable=1"),
     CLIENT(PUT_GREW, client_put_grew, ""),
     CLIENT(GET, client_get, "path= last=-1"),
+    CLIENT(TAKE_BACKUP, client_backup, ""),
     CLIENT(CLONE, client_clone, "path="),
     CLIENT(CANCEL, client_cancel, ""),
     CLIENT(CLOSE, none, ""),

@@ -54,10 +54,11 @@ class Host(Namespace):
         self.lan, self.name = lan, name
         self.top = pathlib.Path(tempfile.mkdtemp(prefix=name + "-", dir=lan.top))
         self.processes: dict[str, subprocess.Popen[bytes]] = {}
-        for part in ("etc", "work", "lib/home", *(disk[1:] for disk in DISKS)):
+        for part in ("etc", "work", "lib/home", "backups", *(disk[1:] for disk in DISKS)):
             (self.top / part).mkdir(parents=True)
         self.run(f"hostname {name} && mount -t tmpfs none /run && mount --bind {self.top}/srv /srv && "
                  f"mount -t overlay -o lowerdir=/etc,upperdir={self.top}/etc,workdir={self.top}/work none /etc && "
+                 f"mount --bind {self.top}/backups /var/backups && "
                  f"mount --bind {self.top}/lib /var/lib && rm -rf /etc/dfs /etc/resolv.conf && ip link set lo up")
         lan.switch.run(f"ip link add p{self.holder.pid} master br0 up type veth peer name eth0 netns {self.holder.pid}")
         self.move(number)

@@ -133,7 +133,7 @@ static void print_backup_age(uint64_t backup_ms, const char *kind)
     char taken[CLI_TIME_BYTES];
 
     if (backup_ms == 0) {
-        (void)printf("backup   none since the cluster was created or restored; run dfs cluster backup\n");
+        (void)printf("backup   none outside the system disks since the cluster was created or restored\n");
         return;
     }
     (void)printf("backup   %s, ", cli_time(backup_ms, taken));

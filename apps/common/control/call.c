@@ -440,6 +440,17 @@ enum dfs_status control_fetch_recipient(const struct control_local *local, struc
     return call_address(local, to, (struct call){.number = DFS_MSG_SETTINGS, .body = &message, .ret_keys = ret_keys});
 }
 
+enum dfs_status control_fetch_servers_at(const struct control_local *local, struct dfs_addr to,
+                                         struct control_servers *listed)
+{
+    struct page page = {.listed = listed, .revoked = listed, .has_more = true};
+    enum dfs_status status = DFS_OK;
+
+    while (status == DFS_OK && page.has_more)
+        status = call_address(local, to, (struct call){.number = DFS_MSG_NODES_2, .body = &page.ask, .page = &page});
+    return status;
+}
+
 void control_report_service(const struct control_local *local, struct dfs_addr to,
                             const struct dfs_m_report_service *report)
 {

@@ -88,6 +88,9 @@ enum dfs_status control_hand_over(const struct control_local *local, const struc
 /* Reads the setting backup_recipient from the metadata server at `to`. */
 enum dfs_status control_fetch_recipient(const struct control_local *local, struct dfs_addr to,
                                         char ret_keys[DFS_RECIPIENT_BYTES_MAX + 1]);
+/* Appends the data servers that the leader at `to` lists. */
+enum dfs_status control_fetch_servers_at(const struct control_local *local, struct dfs_addr to,
+                                         struct control_servers *listed);
 /* Nothing happens if the metadata server at `to` is not the leader. */
 void control_report_service(const struct control_local *local, struct dfs_addr to,
                             const struct dfs_m_report_service *report);

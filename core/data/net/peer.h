@@ -18,6 +18,7 @@ enum data_request_kind {
     DATA_REQUEST_READ,    /* a block that it asked for */
     DATA_REQUEST_FORWARD, /* a block that we send it */
     DATA_REQUEST_FETCH,   /* a part of a shard that we asked it for */
+    DATA_REQUEST_ARCHIVE, /* a backup archive that it sends us */
     DATA_REQUEST_KINDS
 };
 

@@ -18,7 +18,7 @@ void data_listing_close(struct data_listing *listing)
     listing->temporaries_count = listing->rejected_count = 0;
 }
 
-/* "NAME.tmp-N" of a block, a pack, the marker or a probe: the number, so that ours will be others. */
+/* "NAME.tmp-N" of a block, a pack, an archive, the marker or a probe: the number, so that ours will be others. */
 static bool temp_parse(const char *name, uint64_t *ret_number)
 {
     const char *mark = strstr(name, ".tmp-");
@@ -30,7 +30,7 @@ static bool temp_parse(const char *name, uint64_t *ret_number)
     memcpy(base, name, (size_t)(mark - name));
     base[mark - name] = '\0';
     if (!dfs_block_name_parse(base, &block) && data_pack_id(base) == 0 && strcmp(base, DATA_MARKER_NAME) != 0 &&
-        strcmp(base, "probe") != 0)
+        strcmp(base, "probe") != 0 && strcmp(base, DATA_ARCHIVE_TEMPORARY) != 0)
         return false;
     *ret_number = strtoull(mark + strlen(".tmp-"), NULL, 16);
     return true;
@@ -60,6 +60,8 @@ static void take_entry(struct data_listing *listing, const struct dfs_disk_entry
     } else if (data_rejected_parse(entry->name, &block)) {
         listing->rejected = dfs_grow_array(listing->rejected, listing->rejected_count, sizeof *listing->rejected);
         listing->rejected[listing->rejected_count++] = block;
+    } else if (dfs_archive_name_parse(entry->name, &number)) {
+        data_archive_files_add(&listing->archives, (struct data_archive_file){number, entry->bytes});
     } else if (data_scrubbed_parse(entry->name, &number)) {
         if (listing->scrubbed.stored_s == 0)
             listing->scrubbed = (struct data_scrubbed){.ended_s = number, .stored_s = number};
@@ -89,6 +91,7 @@ void data_listing_take(struct data_listing *listing, const struct dfs_disk_done 
     listing->temporaries = dfs_alloc_zero_array((size_t)done->count, sizeof *listing->temporaries);
     listing->foreign_count = 0;
     listing->scrubbed = (struct data_scrubbed){0};
+    listing->archives.count = 0;
     for (uint64_t i = 0; i < done->count; i++)
         take_entry(listing, &done->entries[i]);
     say_whose(listing, dfs_directory_role(done->entries, done->count, DFS_ROLE_DATA));

@@ -4,6 +4,7 @@
 #ifndef DFS_CORE_DATA_STORE_LISTING_H
 #define DFS_CORE_DATA_STORE_LISTING_H
 
+#include "core/data/store/archive_files.h"
 #include "core/data/store/packs/load.h"
 #include "core/data/store/scrubbed.h"
 #include "core/data/store/seen.h"
@@ -14,6 +15,7 @@ struct data_listing {
     struct data_index found; /* no other part sees it until it is complete */
     struct data_load load;
     struct data_scrubbed scrubbed;
+    struct data_archive_files archives;
     uint64_t temp_next; /* the number of the next temporary: none that is there has it */
     uint32_t foreign_count;
     char foreign_words[DFS_WORDS_BYTES_MAX]; /* whose files they are */

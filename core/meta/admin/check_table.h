@@ -230,15 +230,15 @@
       "A limit on the number of snapshots is reached.", \
       "find old snapshots with dfs snapshot list, and delete them") \
     X(NO_BACKUP, \
-      "The metadata has had no backup in its first day of service.", \
-      "have the control hosts back up the cluster nightly: dfs config set backup_recipient KEY") \
+      "After its first day of service, the cluster has no backup key, or no backup outside the system disks.", \
+      "run dfs cluster backup-key, and save the key that it shows") \
     X(BACKUP_HOST_GONE, \
-      "The last backup was taken on a control host that has since been removed.", \
-      "have every control host take backups: dfs config set backup_recipient KEY") \
+      "The last backup is not on the data disks, and was taken on a control host that has since been removed.", \
+      "run dfs cluster backup-key, and save the key that it shows") \
     X(OLD_BACKUP, \
-      "The last cluster backup is over two days old, or the last metadata backup over a week.", \
-      "set backup_recipient for nightly backups; if they have stopped, see journalctl -u dfs-control -u " \
-      "dfs-backup")
+      "The last cluster backup outside the system disks is over two days old, or the last metadata backup over a " \
+      "week.", \
+      "run dfs cluster backup-key, and save the key that it shows")
 /* clang-format on */
 
 #endif

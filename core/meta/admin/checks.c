@@ -3,6 +3,7 @@
 #include "core/meta/admin/checks_inside.h"
 #include "core/meta/admin/redundancy.h"
 #include "core/meta/admin/replicas.h"
+#include "core/meta/content/backup.h"
 #include "core/meta/failover/discovery.h"
 #include "core/meta/persist/following.h"
 #include "core/meta/persist/hosts.h"
@@ -124,6 +125,12 @@ const char *meta_check_remedy(const struct dfs_meta *meta, enum meta_check_name 
     if (check == META_CHECK_SERVER_READ_ERRORS && has_no_spare && meta_nodes_present(meta->nodes) > 1)
         return "check the kernel log and the disk's SMART data; if the disk is failing, stop the server, and replace "
                "the disk with dfs host token --replace NAME";
+    const bool is_about_backups =
+        check == META_CHECK_NO_BACKUP || check == META_CHECK_OLD_BACKUP || check == META_CHECK_BACKUP_HOST_GONE;
+
+    if (is_about_backups && meta_backup_is_scheduled(meta))
+        return "see journalctl -u dfs-control -u dfs-backup on a control host; if all data is on system disks, add a "
+               "data disk with dfs join, or mount remote storage at /var/backups/dfs";
     if (control_remedies[check] != NULL && meta_has_control_hosts(meta))
         return control_remedies[check];
     return checks[check].remedy;

@@ -10,6 +10,7 @@
 #include "core/meta/admin/replicas.h"
 #include "core/meta/admin/restart.h"
 #include "core/meta/admit/admit.h"
+#include "core/meta/content/backup.h"
 #include "core/meta/content/shortage.h"
 #include "core/meta/copies/ack.h"
 #include "core/meta/copies/deletion.h"
@@ -611,7 +612,7 @@ void meta_health(const struct dfs_meta *meta, struct dfs_arena *arena, bool is_p
         .repair_running = meta->repair->running,
         .repair_bytes_per_s = meta->transfers->rate_per_s,
         .epoch = meta->epoch,
-        .backup_ms = meta->records->backup.wall_ms,
+        .backup_ms = meta_backup_safe_ms(meta),
         .backup_kind = (uint8_t)backup_kind(&meta->records->backup),
         .notes = said,
         .trash = meta_trash_state(meta),

@@ -149,11 +149,13 @@
  * The other fields serve the status. They are here, where older readers ignore them, so that every format keeps them.
  * sequence: no newer version is in the backup; 0: unknown. is_incomplete, reach_ms: as in the part TRASH_STATE.
  * yielded_ms: the service time of that expiry. service: assigns, or with `forgets` removes, an entry of
- * state/services.h. reporter: the metadata server of the control host that has reported it; otherwise zeros. */
+ * state/services.h. reporter: the metadata server of the control host that has reported it; otherwise zeros.
+ * place: as in BACKUP_END. safe_ms: with DFS_BACKUP_ON_SYSTEM_DISK, the time of the newest backup elsewhere. */
 #define META_FIELDS_R_BACKUP(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, wall_ms) DFS_U64(NUM, S, position) ID(S, host) \
     DFS_U64(NUM, S, sequence) DFS_BOOL(NUM, S, is_incomplete) DFS_U64(NUM, S, reach_ms) DFS_U64(NUM, S, yielded_ms) \
-    LIST(S, service, service_entry, 1) DFS_BOOL(NUM, S, forgets) ID(S, reporter)
+    LIST(S, service, service_entry, 1) DFS_BOOL(NUM, S, forgets) ID(S, reporter) \
+    NUM(S, place, uint8_t, 1, 0, DFS_BACKUP_ON_DATA_DISKS) DFS_U64(NUM, S, safe_ms)
 
 /* Behind the FILE or PLACE that says that a version is in the trash: what metadata had served in all (SERVED) when it went there. Without this record, in
  * journals of format 1, removed_ms decides. is_hidden: it is kept only for the sessions that pin it.

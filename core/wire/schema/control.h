@@ -67,9 +67,12 @@
  * After a lost connection the client may repeat all three, and gets the same answers. They need mode 'a' on the whole
  * cluster.
  */
-/* mark and batch: what a standby that fetches a checkpoint has. Refused (OLDER_JOURNAL) if the journal lacks that. */
+/* mark and batch: what a standby that fetches a checkpoint has. Refused (OLDER_JOURNAL) if the journal lacks that.
+ * wants_progress: the reply may be BACKUP_PENDING, after which the client asks again. */
 #define DFS_FIELDS_M_BACKUP(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
-    ID(S, operation) DFS_U64(NUM, S, mark) DFS_U64(NUM, S, batch)
+    ID(S, operation) DFS_U64(NUM, S, mark) DFS_U64(NUM, S, batch) DFS_BOOL(NUM, S, wants_progress)
+#define DFS_FIELDS_M_BACKUP_PENDING(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U8(NUM, S, reserved)
 
 /* The files contain all that was committed up to `position`, at wall time `taken_ms`. */
 #define DFS_FIELDS_M_BACKUP_FILES(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
@@ -83,9 +86,26 @@
     DFS_U64(NUM, S, offset) NUM(S, count, uint32_t, 4, 0, DFS_BACKUP_PAGE_BYTES) \
     LIST(S, bytes, bytes_8, DFS_BACKUP_PAGE_BYTES / 8)
 
-/* done: the client has the whole backup on stable storage; it repeats position and time. Answered by STATUS. */
+/* done: the client has the whole backup on stable storage; it repeats position and time. Answered by STATUS.
+ * place: where it is. One that is only on a control host's system disk does not count in the status. */
+enum dfs_backup_place { DFS_BACKUP_ELSEWHERE, DFS_BACKUP_ON_SYSTEM_DISK, DFS_BACKUP_ON_DATA_DISKS };
 #define DFS_FIELDS_M_BACKUP_END(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
-    ID(S, operation) DFS_BOOL(NUM, S, done) DFS_U64(NUM, S, position) DFS_U64(NUM, S, taken_ms)
+    ID(S, operation) DFS_BOOL(NUM, S, done) DFS_U64(NUM, S, position) DFS_U64(NUM, S, taken_ms) \
+    NUM(S, place, uint8_t, 1, 0, DFS_BACKUP_ON_DATA_DISKS)
+
+/* The chunks of an archive go in order over one connection, each after the reply to the previous one. They are encoded
+ * as in BACKUP_DATA. The first has count 0, and offers the archive. UNAVAILABLE: another one is arriving. REFUSED: the
+ * store is on the system disk, which the sender does not accept. It needs a metadata server's certificate, and
+ * protocol 10. */
+#define DFS_FIELDS_M_STORE_ARCHIVE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    NUM(S, taken_ms, uint64_t, 8, 1, INT64_MAX) NUM(S, size_bytes, uint64_t, 8, 1, INT64_MAX) \
+    DFS_BOOL(NUM, S, accepts_system_disk) DFS_U64(NUM, S, offset) \
+    NUM(S, count, uint32_t, 4, 0, DFS_BACKUP_PAGE_BYTES) LIST(S, bytes, bytes_8, DFS_BACKUP_PAGE_BYTES / 8)
+
+/* offset: of the next chunk. At size_bytes, this archive or a slightly newer one is on stable storage.
+ * is_on_system_disk: the store shares its file system with the server's configuration. */
+#define DFS_FIELDS_M_ARCHIVE_STORED(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_U64(NUM, S, offset) DFS_BOOL(NUM, S, is_on_system_disk)
 
 /* The bulk, if any, has whole batches from `first` on. The standby's batches before `first` are the leader's; 0: that
  * is not known yet. epoch, draw, revision: as in the term. ask: grows with each message. is_stuck: this is no sign of

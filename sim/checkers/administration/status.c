@@ -116,8 +116,10 @@ static const char *contradiction(const struct sim_run *run, const struct dfs_m_h
         {run->cluster->options.has_auth2 || run->cluster->has_control_hosts ||
              !(has(health, "FIRST_AUTH_AWAY") || has(health, "SECOND_AUTH_AWAY")),
          "the cluster status reports that one of two auth servers is unreachable, but the cluster has only one"},
-        {!has(health, "NO_BACKUP") || (health->backup_ms == 0 && sim_world_now(run->world) > 12 * 3600 * DFS_SECONDS),
-         "the health check NO_BACKUP fails although a backup exists or the cluster is too new to need one"},
+        {!has(health, "NO_BACKUP") || sim_world_now(run->world) > 12 * 3600 * DFS_SECONDS,
+         "the health check NO_BACKUP fails although the cluster is too new to need a backup"},
+        {!sim_check_says(health, "NO_BACKUP", "no backup is stored") || health->backup_ms == 0,
+         "the health check NO_BACKUP reports that no backup is stored, but one is recorded"},
         {!has(health, "OLD_BACKUP") || health->backup_ms != 0,
          "the health check OLD_BACKUP reports an old backup, but no backup is recorded"},
     };

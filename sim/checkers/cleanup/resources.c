@@ -192,7 +192,8 @@ static void check_meta(struct recount *recount, const struct dfs_meta *meta)
 
 /* Data server ------------------------------------------------------------------------------------------------------ */
 
-static void check_peers(struct recount *recount, const struct data_peers *peers, const struct data_work *work)
+static void check_peers(struct recount *recount, const struct data_peers *peers, const struct data_work *work,
+                        const struct data_archives *archives)
 {
     for (size_t kind = 0; kind < DATA_PEER_KINDS; kind++) {
         EQUAL(peers->count[kind], LENGTH(peers->all[kind]));
@@ -202,7 +203,9 @@ static void check_peers(struct recount *recount, const struct data_peers *peers,
 
             for (size_t i = 0; i < DATA_REQUEST_KINDS; i++) {
                 EQUAL(peer->requests_count[i], LENGTH(peer->requests[i]));
-                if (i != DATA_REQUEST_FETCH && work->writes.count + work->copies.count + work->reads_count == 0)
+                if (i == DATA_REQUEST_ARCHIVE)
+                    EQUAL(peer->requests_count[i], archives->request.peer == peer);
+                else if (i != DATA_REQUEST_FETCH && work->writes.count + work->copies.count + work->reads_count == 0)
                     EQUAL(peer->requests_count[i], 0);
             }
             if (kind != DATA_PEER_CONTROL)
@@ -224,7 +227,7 @@ static void check_data(struct recount *recount, const struct dfs_data *data)
     EQUAL(work->removals_count, LENGTH(data->removals.running));
     EQUAL(data->verifies.count, LENGTH(data->verifies.running));
     EQUAL(data->store.index.by_id.count, data->store.index.blocks.count);
-    check_peers(recount, &data->peers, work);
+    check_peers(recount, &data->peers, work, &data->archives);
     if (work->copies.count + work->reads_count + data->verifies.count == 0)
         EQUAL(data->decoders.pool.bytes_out + LENGTH(data->decoders.waiting), 0);
     for (uint32_t i = 0; i < data->server.disk.count; i++, recount->visited++)
@@ -240,7 +243,7 @@ static void check_data(struct recount *recount, const struct dfs_data *data)
         return;
     EQUAL(data->unsynced.pending, 0);
     EQUAL(work->removals_count, 0);
-    if (work->writes.count == 0 && !recount->may_have_open_files)
+    if (work->writes.count == 0 && data->archives.request.peer == NULL && !recount->may_have_open_files)
         equal(recount, "the number of open files without a write", sim_disk_open_files(sim_host_disk(recount->host)),
               0);
 }

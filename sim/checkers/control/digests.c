@@ -344,7 +344,8 @@ static void add_backup(struct sim_digests *digests, const struct dfs_meta *meta)
     }
     ITEM(backup, 0, 0, NUMBER(wall_ms, last->wall_ms), NUMBER(position, last->position), VALUE(host, id(&last->host)),
          NUMBER(sequence, last->sequence), NUMBER(is_incomplete, last->is_incomplete), NUMBER(reach_ms, last->reach_ms),
-         NUMBER(yielded_ms, last->yielded_ms), VALUE(service, services), NONE(forgets), VALUE(reporter, reporters));
+         NUMBER(yielded_ms, last->yielded_ms), VALUE(service, services), NONE(forgets), VALUE(reporter, reporters),
+         NUMBER(place, last->place), NUMBER(safe_ms, last->safe_ms));
 }
 
 static void add_disputed(struct sim_digests *digests, const struct dfs_meta *meta)
