@@ -1,7 +1,7 @@
 /*
  * One step runs at a time, either a request or an operation on the sink:
  *
- *     BACKUP -> for each file: header, (BACKUP_READ, page)... -> last entry -> finish the sink -> BACKUP_END
+ *     BACKUP... -> for each file: header, (BACKUP_READ, page)... -> last entry -> finish the sink -> BACKUP_END
  *
  * After a failure the sink is discarded. BACKUP_END then still lets the server release its files.
  */
@@ -31,6 +31,7 @@ struct backup {
     struct client_local local;
     enum phase phase;
     uint64_t sink;
+    const enum dfs_backup_place *place;
     uint64_t sink_bytes;
     bool commits;                /* from FINISHING on */
     struct dfs_m_backup_end end; /* `done`: the sink was committed */
@@ -104,6 +105,8 @@ static void on_finished(struct backup *backup, bool has_succeeded)
     backup->end.done = backup->commits && has_succeeded;
     if (backup->failure == DFS_OK) {
         backup->phase = ENDING;
+        if (backup->place != NULL)
+            backup->end.place = (uint8_t)*backup->place;
         dfs_client_request_start(&backup->request);
         return;
     }
@@ -168,6 +171,12 @@ static void on_sink(void *user, struct client_transfer *transfer, const struct d
         push_header(backup);
 }
 
+static void on_pending(struct backup *backup)
+{
+    dfs_client_command_progress(&backup->base);
+    dfs_client_request_start(&backup->request);
+}
+
 static void on_files(struct backup *backup, const struct dfs_m_backup_files *m)
 {
     backup->end.position = m->position;
@@ -212,8 +221,9 @@ static void send_request(struct client_request *request)
 
     DFS_ASSERT(backup->phase != FINISHING);
     if (backup->phase == BEGINNING)
-        dfs_client_request_send(request, DFS_MSG_BACKUP,
-                                &(struct dfs_m_backup){.operation = operation, .batch = DFS_BACKUP_OF_OPERATOR});
+        dfs_client_request_send(
+            request, DFS_MSG_BACKUP,
+            &(struct dfs_m_backup){.operation = operation, .batch = DFS_BACKUP_OF_OPERATOR, .wants_progress = true});
     else if (backup->phase == COPYING)
         dfs_client_request_send(
             request, DFS_MSG_BACKUP_READ,
@@ -231,6 +241,8 @@ static void on_answer(struct client_request *request, const struct dfs_incoming 
 
     if (dfs_client_is_status(in, &status) && status.status != DFS_OK)
         fail(backup, status.status, status.words);
+    else if (backup->phase == BEGINNING && in->number == DFS_MSG_BACKUP_PENDING)
+        on_pending(backup);
     else if (backup->phase == BEGINNING && in->number == DFS_MSG_BACKUP_FILES)
         on_files(backup, in->body);
     else if (backup->phase == COPYING && in->number == DFS_MSG_BACKUP_DATA)
@@ -279,6 +291,7 @@ void dfs_client_backup_start(struct dfs_client *client, uint64_t id, const struc
     dfs_client_request_init(&backup->request, &client->session, &backup->base, send_request, on_answer);
     backup->client = client;
     backup->sink = wanted->sink;
+    backup->place = wanted->place;
     client->env.rng->random(client->env.ctx, DFS_RNG_ID, operation->bytes, sizeof operation->bytes);
     dfs_id_make_random(operation);
     dfs_client_request_start(&backup->request);

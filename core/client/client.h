@@ -213,6 +213,7 @@ struct dfs_client_get {
  */
 struct dfs_client_backup {
     uint64_t sink;
+    const enum dfs_backup_place *place; /* read once the sink is committed; NULL: DFS_BACKUP_ELSEWHERE */
 };
 struct dfs_client_cancel {
     uint64_t command;

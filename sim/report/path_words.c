@@ -394,6 +394,7 @@ static const struct words events[] = {
     {"backup_data", ASKED_BY_OPERATORS},
     {"backup_end", ASKED_BY_OPERATORS},
     {"backup_files", ASKED_BY_OPERATORS},
+    {"backup_pending", "Take a backup while the metadata server's disk is slow."},
     {"backup_read", ASKED_BY_OPERATORS},
     {"explain", ASKED_BY_OPERATORS},
     {"explain_page", ASKED_BY_OPERATORS},

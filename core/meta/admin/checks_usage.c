@@ -11,8 +11,10 @@
 
 #include <stdio.h>
 
+#define DAY_MS (UINT64_C(24) * 3600 * 1000)
+
 /* A cluster has time for its first backup. */
-#define FIRST_BACKUP_MS (UINT64_C(24) * 3600 * 1000)
+#define FIRST_BACKUP_MS DAY_MS
 
 /* A cluster that stays too small keeps raising TRASH_EXPIRED_EARLY; a single incident does for this long. */
 #define YIELDED_MS (UINT64_C(3600) * 1000)
@@ -75,21 +77,26 @@ void meta_check_services(const struct meta_saying *saying)
 void meta_check_backup(const struct meta_saying *saying)
 {
     const struct dfs_meta *meta = saying->meta;
-    const uint64_t wall_ms = meta->wall / DFS_MILLISECONDS;
-    const uint64_t backup_ms = meta->records->backup.wall_ms;
+    const struct meta_r_backup *newest = &meta->records->backup;
+    const uint64_t safe_ms = meta_backup_safe_ms(meta);
+    const bool is_expected = meta_served_ms(meta) >= FIRST_BACKUP_MS;
 
     if (meta->ns->versions.count == 0)
         return;
-    if (backup_ms == 0 && meta_served_ms(meta) >= FIRST_BACKUP_MS)
+    if (is_expected && !meta_backup_is_scheduled(meta))
         meta_say(saying, META_CHECK_NO_BACKUP, NULL,
-                 "the metadata has not been backed up since the cluster was created or restored: if the metadata disk "
-                 "fails, all files stored since then will be lost");
-    else if (meta_hosts_revokes(meta->hosts, &meta->records->backup.host))
+                 "the cluster has no backup key, so it takes no nightly backups: if the control hosts' system disks "
+                 "fail, all files stored since the last backup will be lost");
+    else if (is_expected && safe_ms == 0)
+        meta_say(saying, META_CHECK_NO_BACKUP, NULL,
+                 "no backup is stored outside the system disks: if those of the control hosts fail, all files will be "
+                 "lost");
+    if (newest->place != DFS_BACKUP_ON_DATA_DISKS && meta_hosts_revokes(meta->hosts, &newest->host))
         meta_say(saying, META_CHECK_BACKUP_HOST_GONE, NULL,
                  "the last backup was taken on a control host that has been removed, and may be lost with it");
     else if (meta_backup_is_old(meta))
-        meta_say(saying, META_CHECK_OLD_BACKUP, NULL, "the last recorded metadata backup is %llu days old",
-                 (unsigned long long)((wall_ms - backup_ms) / FIRST_BACKUP_MS));
+        meta_say(saying, META_CHECK_OLD_BACKUP, NULL, "the last backup outside the system disks is %llu days old",
+                 (unsigned long long)((meta->wall / DFS_MILLISECONDS - safe_ms) / DAY_MS));
 }
 
 /* The text names a directory or an account, so it is only for administrators. */

@@ -2,6 +2,7 @@
 
 #include "core/base/mem.h"
 #include "core/base/minmax.h"
+#include "core/env/marks.h"
 #include "core/meta/admit/admit.h"
 #include "core/meta/failover/discovery.h"
 #include "core/meta/journal/epochs.h"
@@ -21,10 +22,20 @@
 #include <stdio.h>
 #include <string.h>
 
+/* A client hears at most this often that its checkpoint advances. */
+#define PROGRESS_EVERY_NS DFS_SECONDS
+
 /* A question whose answer needs the disk. */
 struct question {
     meta_peer_name peer;
     uint32_t request; /* 0: none */
+};
+
+/* Why a backup's files could not be made. */
+struct failure {
+    struct dfs_id operation; /* zero: its client knows */
+    enum dfs_status status;
+    const char *words;
 };
 
 struct meta_backup {
@@ -42,6 +53,9 @@ struct meta_backup {
     uint64_t position;
     uint64_t taken_ms;
     struct question begin; /* BACKUP: waits for its checkpoint */
+    bool wants_progress;   /* of that question */
+    bool has_advanced;     /* since the last BACKUP_PENDING */
+    struct failure failure;
 
     struct question read; /* BACKUP_READ: waits for its page */
     struct dfs_buf *page; /* of the read under way; NULL: none */
@@ -81,21 +95,31 @@ static void backup_end(struct dfs_meta *meta)
     backup->read.request = 0;
 }
 
-static bool is_old(const struct dfs_meta *meta, const struct meta_r_backup *backup)
+static bool is_old(const struct dfs_meta *meta, const struct meta_r_backup *backup, uint64_t taken_ms)
 {
     const uint64_t old_ms = dfs_id_is_zero(&backup->host) ? META_OLD_BACKUP_MS : META_OLD_CLUSTER_BACKUP_MS;
 
-    return backup->wall_ms != 0 && meta->wall / DFS_MILLISECONDS > backup->wall_ms + old_ms;
+    return taken_ms != 0 && meta->wall / DFS_MILLISECONDS > taken_ms + old_ms;
+}
+
+uint64_t meta_backup_safe_ms(const struct dfs_meta *meta)
+{
+    const struct meta_r_backup *newest = &meta->records->backup;
+
+    if (newest->place == DFS_BACKUP_ON_SYSTEM_DISK)
+        return newest->safe_ms;
+    return newest->wall_ms;
 }
 
 bool meta_backup_is_old(const struct dfs_meta *meta)
 {
-    return is_old(meta, &meta->records->backup);
+    return is_old(meta, &meta->records->backup, meta_backup_safe_ms(meta));
 }
 
 static bool is_holding(const struct dfs_meta *meta, const struct meta_r_backup *backup)
 {
-    return meta->settings->backup_recipient[0] != '\0' || (meta->config.trash_keep_ns > 0 && !is_old(meta, backup));
+    return meta->settings->backup_recipient[0] != '\0' ||
+           (meta->config.trash_keep_ns > 0 && !is_old(meta, backup, backup->wall_ms));
 }
 
 /* Returns whether versions were deferred for a backup that no longer holds them. */
@@ -113,6 +137,32 @@ static bool update_holding(struct dfs_meta *meta)
     return has_ended && meta->ns->deferred > 0;
 }
 
+void meta_backup_note_progress(struct dfs_meta *meta, enum dfs_status status)
+{
+    meta->backup->has_advanced |= status == DFS_OK;
+}
+
+/* Returns when to call it again. */
+static dfs_time_ns report_progress(struct dfs_meta *meta)
+{
+    struct meta_backup *backup = meta->backup;
+    const dfs_time_ns due = dfs_time_add(backup->heard_at, PROGRESS_EVERY_NS);
+
+    if (backup->begin.request == 0 || !backup->wants_progress || !backup->has_advanced)
+        return DFS_NEVER;
+    if (meta->fair < due)
+        return meta_mono(meta, due);
+    struct meta_peer *peer = meta_peer_find(meta, backup->begin.peer);
+
+    if (peer != NULL) {
+        DFS_MARK(&meta->env, JOURNAL_BACKUP_PENDING);
+        meta_send(meta, peer, backup->begin.request, DFS_MSG_BACKUP_PENDING, &(struct dfs_m_backup_pending){});
+        backup->has_advanced = false;
+    }
+    backup->begin.request = 0;
+    return DFS_NEVER;
+}
+
 static dfs_time_ns backup_step(struct dfs_meta *meta)
 {
     const dfs_time_ns until =
@@ -125,7 +175,7 @@ static dfs_time_ns backup_step(struct dfs_meta *meta)
     if (dfs_id_is_zero(&meta->backup->operation))
         return DFS_NEVER;
     if (meta->fair < until)
-        return meta_mono(meta, until);
+        return dfs_time_min(meta_mono(meta, until), report_progress(meta));
     backup_end(meta);
     return DFS_NEVER;
 }
@@ -140,6 +190,17 @@ static void answer_status(struct dfs_meta *meta, struct question *question, enum
     if (peer != NULL)
         meta_reply_status(meta, peer, question->request, status, words);
     question->request = 0;
+}
+
+/* A client that is between two questions gets the failure with its next one, which must not begin another attempt. */
+static void fail(struct dfs_meta *meta, enum dfs_status status, const char *words)
+{
+    struct meta_backup *backup = meta->backup;
+
+    if (backup->begin.request == 0)
+        backup->failure = (struct failure){.operation = backup->operation, .status = status, .words = words};
+    answer_status(meta, &backup->begin, status, words);
+    backup_end(meta);
 }
 
 static void answer_files(struct dfs_meta *meta)
@@ -246,9 +307,7 @@ void meta_backup_on_checkpoint(struct dfs_meta *meta, enum dfs_status status)
     if (dfs_id_is_zero(&backup->operation) || backup->pinned)
         return;
     if (status != DFS_OK) {
-        answer_status(meta, &backup->begin, DFS_IO,
-                      "backup failed: the metadata server cannot write a metadata checkpoint; check its log");
-        backup_end(meta);
+        fail(meta, DFS_IO, "backup failed: the metadata server cannot write a metadata checkpoint; check its log");
         return;
     }
     meta_checkpoint_pin(meta, &backup->files);
@@ -277,9 +336,7 @@ void meta_backup_on_export(struct dfs_meta *meta, enum dfs_status status, uint64
         return;
     }
     if (status != DFS_OK) {
-        answer_status(meta, &backup->begin, status,
-                      "the metadata server cannot copy the shared journal for the backup");
-        backup_end(meta);
+        fail(meta, status, "the metadata server cannot copy the shared journal for the backup");
         return;
     }
     backup->files.segment_bytes = bytes;
@@ -310,12 +367,17 @@ struct meta_result meta_on_backup(struct dfs_meta *meta, struct meta_request *re
             "lacks");
     if (is_kept && meta_discovery_is_deserted(meta)) /* it would pass for the newest backup */
         return meta_status(DFS_UNAVAILABLE, META_WORDS_DESERTED);
+    if (dfs_id_equal(&backup->failure.operation, &ask->operation)) {
+        backup->failure.operation = (struct dfs_id){};
+        return meta_status(backup->failure.status, backup->failure.words);
+    }
     if (is_taken(meta, &ask->operation))
         return meta_status(DFS_UNAVAILABLE, "another backup is in progress; wait for it to finish");
     if (!dfs_id_equal(&backup->operation, &ask->operation))
         backup_end(meta);
     backup->operation = ask->operation;
     backup->is_kept = is_kept;
+    backup->wants_progress = ask->wants_progress != 0;
     backup->heard_at = meta->fair;
     backup->begin = (struct question){.peer = meta_peer_name_of(request->peer), .request = request->id};
     if (backup->whole)
@@ -417,8 +479,7 @@ void meta_backup_on_disk(struct dfs_meta *meta, const struct dfs_disk_done *done
 
 /* BACKUP_END --------------------------------------------------------------------------------------------- */
 
-/* Whether a control host takes full archives on a schedule. */
-static bool expects_archives(const struct dfs_meta *meta)
+bool meta_backup_is_scheduled(const struct dfs_meta *meta)
 {
     const struct meta_service *at;
 
@@ -437,7 +498,7 @@ static bool replaces_newest(const struct dfs_meta *meta, const struct meta_r_bac
     const struct meta_r_backup *newest = &meta->records->backup;
 
     return record->wall_ms > newest->wall_ms &&
-           (!dfs_id_is_zero(&record->host) || dfs_id_is_zero(&newest->host) || !expects_archives(meta));
+           (!dfs_id_is_zero(&record->host) || dfs_id_is_zero(&newest->host) || !meta_backup_is_scheduled(meta));
 }
 
 struct meta_intent meta_intent_backup_end(struct dfs_m_backup_end *body)
@@ -457,8 +518,11 @@ struct meta_result meta_on_backup_end(struct dfs_meta *meta, struct meta_request
                                    .sequence = dfs_max(1, is_known ? begun->sequence : meta->ns->sequence),
                                    .is_incomplete = is_known ? begun->is_incomplete : last->reach_ms >= end->taken_ms,
                                    .reach_ms = last->reach_ms,
-                                   .yielded_ms = last->yielded_ms};
+                                   .yielded_ms = last->yielded_ms,
+                                   .place = end->place};
 
+    if (end->place == DFS_BACKUP_ON_SYSTEM_DISK)
+        record.safe_ms = meta_backup_safe_ms(meta);
     if (is_known)
         begun->wall_ms = 0;
     if (request->peer->kind == META_PEER_STANDBY)

@@ -22,6 +22,8 @@ void meta_backup_on_checkpoint(struct dfs_meta *meta, enum dfs_status status);
 /* The shared journal after the checkpoint is a file now. */
 void meta_backup_on_export(struct dfs_meta *meta, enum dfs_status status, uint64_t bytes);
 void meta_backup_on_disk(struct dfs_meta *meta, const struct dfs_disk_done *done);
+/* A disk operation of a checkpoint or an export has ended. A client that waits for them is told, and keeps waiting. */
+void meta_backup_note_progress(struct dfs_meta *meta, enum dfs_status status);
 
 /* Whether a backup, also one from an earlier leader, may list this version as current. Its blocks must then stay for
  * trash_keep after it is edited, or the file would be unreadable after a restore. */
@@ -30,8 +32,12 @@ bool meta_backup_may_have(const struct dfs_meta *meta, uint64_t serial);
 /* Whether the newest backup, or one that is being taken, lists this version of the trash as current. */
 bool meta_backup_needs(const struct dfs_meta *meta, const struct meta_version *version);
 
-/* Whether the newest backup is so old that no next one can be expected. */
+/* The time of the newest backup that would survive the system disks, which alone counts in the status; 0: none. */
+uint64_t meta_backup_safe_ms(const struct dfs_meta *meta);
+/* Whether that one is so old that no next one can be expected. */
 bool meta_backup_is_old(const struct dfs_meta *meta);
+/* Whether a control host takes full archives on a schedule. */
+bool meta_backup_is_scheduled(const struct dfs_meta *meta);
 
 /*
  * Whether this version of the trash outlasts trash_keep, because a backup needs its blocks. With backup_recipient, that
