@@ -29,6 +29,8 @@
 
 #define ASK_EVERY_NS (3 * DFS_SECONDS)
 #define ASK_OLD_LEADER_EVERY_NS (60 * DFS_SECONDS)
+/* Hosts and their disks join in quick succession, and one archive should cover them. */
+#define SETTLE_NS (8 * DFS_SECONDS)
 #define RETRY_MIN_NS (5 * DFS_SECONDS)
 #define RETRY_MAX_NS (600 * DFS_SECONDS)
 /* A backup that hangs must not prevent the next night's. */
@@ -41,6 +43,7 @@
 struct attempt {
     time_t at;
     uint64_t subject; /* see subject_of */
+    uint64_t servers; /* see learn_servers */
 };
 
 struct backups {
@@ -52,8 +55,10 @@ struct backups {
     struct dfs_addr leader; /* the server that has last told the keys */
     uint32_t next_server;   /* the one to ask first */
     dfs_time_ns ask_at;
-    pid_t pid;           /* 0: no backup is running */
-    dfs_time_ns kill_at; /* of that process */
+    uint64_t servers;       /* as last learned */
+    dfs_time_ns servers_at; /* when they changed */
+    pid_t pid;              /* 0: no backup is running */
+    dfs_time_ns kill_at;    /* of that process */
     struct attempt last;
     struct attempt succeeded;
     dfs_time_ns retry_at;
@@ -124,6 +129,31 @@ static bool learn_keys(struct backups *backups)
     return false;
 }
 
+/*
+ * A restored cluster finds and admits the data servers that its archive lists, and one that has left may have taken an
+ * archive with it. false: no backup should begin, because the set is still changing, or no server could store it.
+ */
+static bool learn_servers(struct backups *backups)
+{
+    [[gnu::cleanup(control_servers_close)]] struct control_servers listed = {};
+    bool has_target = false;
+    uint64_t hash = 0;
+
+    if (control_fetch_servers_at(&backups->local, backups->leader, &listed) != DFS_OK)
+        return false;
+    for (size_t i = 0; i < listed.count; i++) {
+        const struct control_server *server = &listed.at[i];
+
+        hash = dfs_hash64(hash, &server->node, sizeof server->node);
+        hash = dfs_hash64(hash, &server->addr, sizeof server->addr);
+        has_target |= !server->is_stopped && server->state != DFS_NODE_JOINING;
+    }
+    if (backups->servers != (hash >> 1 | 1) || !has_target)
+        backups->servers_at = dfs_real_mono();
+    backups->servers = hash >> 1 | 1;
+    return dfs_real_mono() - backups->servers_at >= SETTLE_NS;
+}
+
 /* The schedule ----------------------------------------------------------------------------------------------------- */
 
 /*
@@ -158,21 +188,27 @@ static time_t last_night(const struct backups *backups, time_t now)
     return night;
 }
 
+static bool differs(const struct attempt *one, const struct attempt *other)
+{
+    return one->subject != other->subject || one->servers != other->servers;
+}
+
 static bool is_due(const struct backups *backups, struct attempt next)
 {
     const struct attempt *done = &backups->succeeded;
 
     if (backups->pause_ns != 0)
-        return next.subject != backups->last.subject || dfs_real_mono() >= backups->retry_at;
+        return differs(&next, &backups->last) || dfs_real_mono() >= backups->retry_at;
     /* The clock may have been set back. */
     const bool is_in_future = done->at > next.at + (time_t)(PERIOD_MS / 1000);
 
-    return next.subject != done->subject || done->at < last_night(backups, next.at) || is_in_future;
+    return differs(&next, done) || done->at < last_night(backups, next.at) || is_in_future;
 }
 
 static void save_success(struct backups *backups, struct attempt attempt)
 {
-    const struct control_last_backup last = {.began_s = (uint64_t)attempt.at, .subject = attempt.subject};
+    const struct control_last_backup last = {
+        .began_s = (uint64_t)attempt.at, .subject = attempt.subject, .servers = attempt.servers};
     struct dfs_why why;
 
     backups->succeeded = attempt;
@@ -295,16 +331,17 @@ void backups_tend(struct backups *backups)
     backups->ask_at = dfs_time_add(dfs_real_mono(), ASK_EVERY_NS);
     if (!load_host(backups) || !learn_keys(backups))
         return;
-    const struct attempt next = {.at = time(NULL), .subject = subject_of(backups)};
-
     if (backups->keys[0] == '\0') {
         /* If the setting returns, so must this host's entry in the status. */
         backups->succeeded = (struct attempt){0};
         backups->pause_ns = 0;
         control_remove(backups->directory, STATE_FILE);
         control_remove(backups->directory, CONTROL_BACKUP_KEYS_FILE);
-    } else if (is_due(backups, next)) {
-        start(backups, next);
+    } else if (learn_servers(backups)) {
+        const struct attempt next = {.at = time(NULL), .subject = subject_of(backups), .servers = backups->servers};
+
+        if (is_due(backups, next))
+            start(backups, next);
     }
 }
 
@@ -315,7 +352,7 @@ struct backups *backups_new(const char *directory)
 
     backups->directory = directory;
     backups->program = dfs_program_installed_path("dfs");
-    backups->succeeded = (struct attempt){(time_t)last.began_s, last.subject};
+    backups->succeeded = (struct attempt){(time_t)last.began_s, last.subject, last.servers};
     return backups;
 }
 

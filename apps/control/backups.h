@@ -1,8 +1,9 @@
 /*
  * backups.h - this host's nightly archive, if the cluster has the setting backup_recipient.
  *
- * A child process runs dfs cluster backup, which reports to the status, so a long backup delays no round. This works
- * on a cluster's only control host too, where the rest of the agent is idle.
+ * A child process runs dfs cluster backup, so a long backup delays no round. That command stores the archive on the
+ * data disks, and reports to the status. This works on a cluster's only control host too, where the rest of the agent
+ * is idle.
  */
 #ifndef DFS_APPS_CONTROL_BACKUPS_H
 #define DFS_APPS_CONTROL_BACKUPS_H

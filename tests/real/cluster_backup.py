@@ -30,14 +30,19 @@ def key_pair(path: pathlib.Path) -> str:
     return str(run("age-keygen", "-y", path)[1].decode().strip())
 
 
-def start_with_a_sealed_file(site: Site) -> Host:
-    (site.first.etc / "meta.json").write_text(json.dumps(
-        site.first.config("meta") | {"data_transport": "sealed", "replication": 1, "trash_keep": "3d"}))
+def start_with_a_data_server(site: Site) -> Host:
     first, data = site.start(), site.host("data")
     data.good("node", "join", first.address, "--token", site.made["token"], "--disk", data.top / "disk",
               "--name", "data", "--port", ports.reserve()[0])
     data.start("data")
     wait_until(lambda: "ACTIVE" in site.client("node", "list", "--json"), 10, "the data server joins")
+    return first
+
+
+def start_with_a_sealed_file(site: Site) -> Host:
+    (site.first.etc / "meta.json").write_text(json.dumps(
+        site.first.config("meta") | {"data_transport": "sealed", "replication": 1, "trash_keep": "3d"}))
+    first = start_with_a_data_server(site)
     site.client("put", __file__, "sealed")
     return first
 
@@ -62,7 +67,7 @@ def test_restore_at_a_new_address() -> None:
         site.client("touch", *names)
         taken = first.good("cluster", "backup", archive, "--recipient", public)
         status = json.loads(run(program("dfs"), "status", "--json", "--profile", site.top / "profile.json")[1])
-        expect(status["last_backup_ms"] == taken["taken_ms"], "it is recorded as the last backup")
+        expect(status["last_backup_ms"] == 0 < taken["taken_ms"], "an archive beside the metadata does not count")
         whole = archive.read_bytes()
         (first.etc / "data.secrets").write_text(f"1 {'0' * 64}\n")
         first.bad("data secret 1", "cluster", "backup", archive, "--recipient", public)

@@ -25,7 +25,7 @@ def check_timer(host: Host) -> None:
     for line in page_lines("reference/backups.md", "The timer"):
         host.run(line.replace("PUBLIC_KEY", public))
     host.run("systemctl is-active dfs-backup.timer && systemctl start dfs-backup.service")
-    host.run("dfs cluster verify /var/backups/dfs/* --identity /srv/backup.key")
+    host.run("dfs cluster verify /var/backups/dfs --identity /srv/backup.key")
 
 
 def wait_for_archives(site: Site, *names: str) -> None:
@@ -43,9 +43,10 @@ def test_all_control_hosts_are_lost() -> None:
         client.run("dfs config set data_transport sealed && echo sealed-text | dfs put - sealed")
         check_timer(site["meta2"])
         public = site["meta2"].run("age-keygen -y /srv/backup.key").strip()
-        for line in page_lines("backup.md", "Nightly backups"):
-            client.run(line.replace("PUBLIC_KEY", public))
         wait_for_archives(site, "meta1", "meta2", "meta3")
+        before = site["meta2"].run("cat /etc/dfs/backup.state")
+        client.run(f"dfs config set backup_recipient {public}")
+        wait_until(lambda: site["meta2"].run("cat /etc/dfs/backup.state") != before, 60, "the new key gets an archive")
         site["meta2"].run("dfs cluster verify $(ls /var/backups/dfs/* | tail -1) --identity /srv/backup.key")
         follow(site["meta3"], "Back up the cluster")
         shutil.copy(site["meta3"].root + ARCHIVE, new.root + ARCHIVE)

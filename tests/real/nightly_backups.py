@@ -16,7 +16,7 @@ from typing import Any
 from unittest import mock
 
 import harness
-from cluster_backup import ECDSA_KEY, key_pair
+from cluster_backup import ECDSA_KEY, key_pair, start_with_a_data_server
 from control import Host, Site
 from etcd_rig import is_installed
 from harness import expect, program, run, wait_until
@@ -74,13 +74,19 @@ def test_keys() -> None:
                                "--profile", site.top / "profile.json")
             expect(code == 2 and reason in err.decode() and b"SECRET" not in err, f"{typed}: exit {code}: {err!r}")
         expect(f"{age[:7]}...  cluster" in site.client("config", "list"), "a refusal changes nothing")
+        site.client("config", "unset", "backup_recipient")  # as in a cluster of an earlier release
+        made = json.loads(site.client("cluster", "backup-key", "--json"))
+        public = run("age-keygen", "-y", stdin=made["backup_key"].encode())[1].decode()
+        expect(site.client("config", "get", "backup_recipient") == public, "age accepts the key that dfs creates")
+        expect(made["fingerprint"] == site.made["fingerprint"], "it is shown with the fingerprint")
 
 
 @harness.tier("soak")
 def test_only_control_host() -> None:
     with Site() as site:
-        first, new, key, store = site.start(), site.host("new"), site.top / "key", site.top / "h1/var/backups"
+        new, key, store = site.host("new"), site.top / "key", site.top / "h1/var/backups"
         store.touch()
+        first = start_with_a_data_server(site)
         site.client("config", "set", "backup_recipient", key_pair(key))
         wait_until(lambda: "is not a directory" in "".join(services(site)), 30, "the status shows the failure")
         store.unlink()
@@ -125,9 +131,26 @@ def test_only_control_host() -> None:
 
 
 @harness.tier("soak")
+def test_no_data_server_stores_the_archive() -> None:
+    with Site() as site:
+        first, store = start_with_a_data_server(site), site.top / "archives"
+        first.kill("control")
+        site.all[-1].kill()
+        store.mkdir()
+        backup = ("cluster", "backup", store, "--recipient", key_pair(site.top / "key"), "--every=1d", "--keep=2")
+        for _ in range(2):
+            first.bad("on no data disk", *backup)
+        expect([path.name[13:] for path in store.iterdir()] == ["unsent.tar.age"], "failures keep one archive")
+        expect("on no data disk" in "".join(services(site)), "the status shows the failure")
+        site.all[-1].start("data")
+        wait_until(lambda: run(program("dfs"), *backup, "--config-dir", first.etc)[0] == 0, 30, "the server is back")
+        expect(not list(store.glob("*unsent*")) and services(site) == ["ok"], "a success clears both")
+
+
+@harness.tier("soak")
 def test_backup_hangs_and_is_killed() -> None:
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd, Site() as site:
-        first, slow = site.start(), site.top / "bin/age"
+        first, slow = start_with_a_data_server(site), site.top / "bin/age"
         slow.parent.mkdir()
         slow.write_text(f"#!/bin/sh\necho $PPID > {site.top}/pid.new\nmv {site.top}/pid.new {site.top}/pid\n"
                         f"while [ -e {slow} ]; do sleep 0.1; done\n")
@@ -139,7 +162,6 @@ def test_backup_hangs_and_is_killed() -> None:
         pings: list[bytes] = []
         threading.Thread(target=lambda: pings.extend(iter(lambda: systemd.recv(99), b"STOPPING=1")),
                          daemon=True).start()
-        site.client("config", "set", "backup_recipient", key_pair(site.top / "key"))
         wait_until((site.top / "pid").exists, 30, "the backup begins")
         before = pings.count(b"WATCHDOG=1")
         wait_until(lambda: pings.count(b"WATCHDOG=1") > before + 2, 30, "the agent's rounds continue")
@@ -158,8 +180,10 @@ def test_host_joins_and_leaves() -> None:
         code, _, err = run(program("dfs-meta"), "--config", first.etc / "meta.json", "--make-store",
                            "--backup-recipient", key_pair(key))
         expect(code == 0, f"a new cluster with the setting: {err!r}")
-        site.start()
+        start_with_a_data_server(site)
         wait_for_success(first, 1, "the first archive")
+        expect(status(site)["last_backup_ms"] == 0 and list(site.top.glob("data/disk/backup-*.tar.age")),
+               "a directory on the system disk gets the archive, which does not count")
         second = site.host("second").join(first)
         wait_for_success(second, 1, "the new host's first archive")
         second.good("cluster", "verify", archives(second)[0], "--identity", key)

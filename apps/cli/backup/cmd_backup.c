@@ -1,10 +1,12 @@
-/* dfs cluster backup: writes an archive (archive.h), and deletes old ones. */
+/* dfs cluster backup: writes an archive (archive.h), stores a scheduled one on the data disks, and deletes old ones. */
 #include "apps/cli/admin/host_session.h"
+#include "apps/cli/admin/servers.h"
 #include "apps/cli/admin/services.h"
 #include "apps/cli/backup/archive.h"
 #include "apps/cli/backup/take.h"
 #include "apps/common/auth/stored_rank.h"
 #include "apps/common/backup/recorded_edition.h"
+#include "apps/common/backup/spread.h"
 #include "apps/common/control/call.h"
 #include "apps/common/daemon/data_dir.h"
 #include "apps/common/os/file.h"
@@ -28,6 +30,8 @@
 #include <unistd.h>
 
 #define NAME_FORMAT "dfs-%.8s-%s.tar.age" /* the cluster and the time */
+/* In place of the time, for the newest archive that no data server has stored. Retries must not displace the others. */
+#define UNSENT "unsent"
 /* A partial archive that was not written for this long belongs to a command that was killed. */
 #define ABANDONED_S (24 * 3600)
 
@@ -43,6 +47,9 @@ struct backup {
     uint32_t missing_secret;
     uint64_t edition; /* the accounts in the bundle are at least this new */
     struct dfs_recorded_edition recorded;
+    struct control_servers servers; /* for a scheduled backup */
+    struct spread_result spread;
+    enum dfs_backup_place place;
     struct dfs_why why;
 };
 
@@ -231,6 +238,41 @@ static enum dfs_status approve(void *ctx, struct dfs_why *ret_why)
     return DFS_BAD_CONFIG;
 }
 
+static enum dfs_backup_place place_archive(void *ctx, int file, uint64_t taken_ms)
+{
+    struct backup *backup = ctx;
+    struct stat archive;
+    struct stat metadata;
+
+    backup->spread = spread_archive(&backup->local, &backup->servers, file, taken_ms);
+    if (backup->spread.copies > 0)
+        backup->place = DFS_BACKUP_ON_DATA_DISKS;
+    else if (fstat(file, &archive) == 0 && stat(backup->local.meta.data_dir, &metadata) == 0 &&
+             archive.st_dev != metadata.st_dev)
+        backup->place = DFS_BACKUP_ELSEWHERE;
+    else
+        backup->place = DFS_BACKUP_ON_SYSTEM_DISK;
+    return backup->place;
+}
+
+/* An archive that is taken by hand may have another key, and must not displace those that a restore expects. */
+static enum dfs_status list_servers(struct backup *backup, struct cli_session *session, struct dfs_fault *ret_fault)
+{
+    CLI_SCOPED(cli_servers) servers = {};
+
+    if (backup->options->every == NULL)
+        return DFS_OK;
+    const enum dfs_status status = cli_servers_fetch(session, "cluster backup", &servers);
+
+    for (size_t i = 0; i < servers.count; i++)
+        CONTROL_ADD(backup->servers, control_server_of(servers.at[i].record, servers.at[i].flags));
+    if (status != DFS_OK) {
+        *ret_fault = session->fault;
+        cli_session_close(session);
+    }
+    return status;
+}
+
 /* With swapped operands, the path would name the private key. */
 static bool is_other_file(const char *path)
 {
@@ -259,11 +301,14 @@ static enum dfs_status write_archive(struct backup *backup)
                                          .ctx = backup,
                                          .write_preface = write_bundle,
                                          .on_records = on_records,
-                                         .approve = approve};
+                                         .approve = approve,
+                                         .place = place_archive};
     struct dfs_fault *fault = &backup->taken.fault;
     struct cli_session session;
     enum dfs_status status = cli_host_session_open(&backup->local, META_BACKUP_TIMEOUTS, &session, fault);
 
+    if (status == DFS_OK)
+        status = list_servers(backup, &session, fault);
     if (status == DFS_OK)
         status = backup_take(&session, &target, &backup->taken);
     close_bundle(backup);
@@ -275,6 +320,29 @@ static enum dfs_status write_archive(struct backup *backup)
     dfs_why_set(&backup->why, "%s%s", fault->words,
                 status == DFS_UNREACHABLE ? "; if dfs-meta predates dfs cluster backup, use dfs meta backup" : "");
     return status;
+}
+
+/* A backup that should be on the data disks, and is on none, has failed, and will be retried. */
+static enum dfs_status judge_copies(struct backup *backup)
+{
+    const bool is_in_directory = dfs_directory_exists(backup->options->archive);
+    struct dfs_conf_text text = {0};
+
+    dfs_conf_text_add(&text, "%s/" NAME_FORMAT, backup->options->archive, backup->cluster, UNSENT);
+    DFS_OWNED char *unsent = dfs_conf_text_take(&text);
+
+    if (backup->spread.failures > 0 && backup->spread.stored == 0) {
+        if (is_in_directory)
+            (void)rename(backup->path.bytes, unsent);
+        dfs_why_set(&backup->why, "the archive is on no data disk: %s", backup->spread.first.text);
+        return DFS_IO;
+    }
+    if (backup->spread.failures > 0)
+        (void)fprintf(stderr, "dfs: warning: a data server has not stored the archive: %s\n",
+                      backup->spread.first.text);
+    if (is_in_directory && backup->options->every != NULL)
+        (void)unlink(unsent);
+    return DFS_OK;
 }
 
 static bool is_abandoned(const char *path)
@@ -318,8 +386,13 @@ static void print_result(const struct backup *backup, bool as_json)
     char taken[CLI_TIME_BYTES];
 
     if (as_json)
-        cli_print_json(json_pack("{s:o, s:s, s:o}", "file", cli_json_name(backup->path.bytes), "cluster",
-                                 backup->cluster, "taken_ms", cli_json_number(backup->taken.taken_ms)));
+        cli_print_json(json_pack("{s:o, s:s, s:o, s:i}", "file", cli_json_name(backup->path.bytes), "cluster",
+                                 backup->cluster, "taken_ms", cli_json_number(backup->taken.taken_ms), "data_disks",
+                                 (int)backup->spread.copies));
+    else if (dfs_output_is_open() && backup->spread.copies > 0)
+        (void)printf("%s: the cluster as of %s, without file contents; it is also on %u data disk%s\n",
+                     backup->path.bytes, cli_time(backup->taken.taken_ms, taken), backup->spread.copies,
+                     cli_plural(backup->spread.copies));
     else if (dfs_output_is_open())
         (void)printf("%s: the cluster as of %s, without file contents, which dfs mirror copies. Copy it to another "
                      "machine.\n",
@@ -329,11 +402,7 @@ static void print_result(const struct backup *backup, bool as_json)
 /* A directory of archives is where a timer puts them, so nobody reads the advice to copy each one. */
 static void warn_of_shared_disk(const struct backup *backup)
 {
-    struct stat archive;
-    struct stat metadata;
-
-    if (stat(backup->path.bytes, &archive) == 0 && stat(backup->local.meta.data_dir, &metadata) == 0 &&
-        archive.st_dev == metadata.st_dev)
+    if (backup->place == DFS_BACKUP_ON_SYSTEM_DISK)
         (void)fprintf(stderr,
                       "dfs: warning: %s is on the same disk as the metadata, and would be lost with it; "
                       "mount remote storage there, or copy the archives to another machine\n",
@@ -395,6 +464,8 @@ enum dfs_status cluster_backup(const struct cli *cli, const struct backup_option
     if (status == DFS_OK)
         status = write_archive(backup);
     if (status == DFS_OK)
+        status = judge_copies(backup);
+    if (status == DFS_OK)
         print_result(backup, cli->json);
     if (status == DFS_OK && keep > 0) {
         warn_of_shared_disk(backup);
@@ -404,6 +475,7 @@ enum dfs_status cluster_backup(const struct cli *cli, const struct backup_option
 
     report(backup, status, (uint64_t)period_ns / DFS_MILLISECONDS);
     dfs_conf_text_close(&backup->path);
+    control_servers_close(&backup->servers);
     dfs_wipe(backup, sizeof *backup);
     dfs_free(backup);
     return rc;

@@ -2,8 +2,11 @@
  * dfs cluster restore: makes an empty host, or a former control host, the only one of an archive's cluster
  * (../plans/restore.c).
  */
-#include "apps/cli/backup/archive.h"
 #include "apps/cli/backup/former.h"
+#include "apps/cli/backup/search.h"
+#include "apps/cli/host/step.h"
+#include "apps/cli/host/token.h"
+#include "apps/cli/host/units.h"
 #include "apps/cli/local/local.h"
 #include "apps/cli/plans/plan.h"
 #include "apps/cli/setup/neighbors.h"
@@ -14,6 +17,7 @@
 #include "apps/common/setup/service.h"
 #include "core/auth/rank.h"
 #include "core/auth/store.h"
+#include "core/meta/content/backup.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -31,6 +35,7 @@ struct restore {
     struct dfs_addr addr;
     struct restore_facts facts;
     struct dfs_why obstacle;
+    struct search search;
     struct archive archive;
     struct dfs_why why;
 };
@@ -109,7 +114,7 @@ static enum dfs_status gather(struct restore *restore)
     const struct local_cluster *local = restore->options->local;
     const char *data_dir = restore->options->data_dir;
     struct restore_facts *facts = &restore->facts;
-    const enum dfs_status status = archive_open(&restore->archive, restore->options, &restore->why);
+    const enum dfs_status status = search_archive(&restore->search, &restore->archive, restore->options, &restore->why);
 
     replay_close(&restore->archive.replay);
     facts->is_confirmed = restore->options->yes;
@@ -167,7 +172,7 @@ static enum dfs_status write_stores(struct restore *restore, int from)
 {
     struct dfs_restored restored;
     enum dfs_status status =
-        dfs_restore_stream(from, restore->options->archive, restore->meta_dir.text, &restored, &restore->why);
+        dfs_restore_stream(from, restore->search.path, restore->meta_dir.text, &restored, &restore->why);
 
     for (int file = BUNDLE_ACCOUNTS; file < BUNDLE_FILES && status == DFS_OK; file++)
         status = making_text(restore->auth_dir.text, bundle_names[file], "", restore->archive.bundle.files[file].bytes,
@@ -253,6 +258,28 @@ static enum dfs_status unpack(struct restore *restore, enum dfs_status (*write)(
 
 /* Steps ------------------------------------------------------------------------------------------------------------ */
 
+/* The operator has not chosen this archive, and another host's disks may have a newer one. */
+static enum dfs_status confirm_choice(struct restore *restore)
+{
+    const uint64_t taken_ms = restore->archive.replay.taken_ms;
+    const bool is_old = dfs_real_wall() / DFS_MILLISECONDS > taken_ms + META_OLD_CLUSTER_BACKUP_MS;
+    const char *doubt = is_old ? "is over two days old" : "is not the newest";
+    char shown[CLI_SHOWN_BYTES];
+    char taken[CLI_TIME_BYTES];
+
+    (void)fprintf(stderr, "dfs: found %s, taken %s\n", cli_shown(restore->search.path, shown),
+                  cli_time(taken_ms, taken));
+    if (restore->options->yes || (!is_old && restore->search.rejected == 0))
+        return DFS_OK;
+    dfs_why_set(&restore->why, "this archive %s; look for a newer one on the other hosts' disks, or use --yes", doubt);
+    if (!restore->facts.can_ask)
+        return DFS_REFUSED;
+    (void)fprintf(stderr, "This archive %s. The disks of another host may have a newer one.\n", doubt);
+    if (cli_ask("Restore it anyway?"))
+        return DFS_OK;
+    return DFS_ABORTED;
+}
+
 static enum dfs_status confirm(struct restore *restore)
 {
     char taken[CLI_TIME_BYTES];
@@ -297,37 +324,39 @@ static enum dfs_status replace_stores(struct restore *restore)
     return status;
 }
 
+static enum dfs_status write_host(void *ctx)
+{
+    struct restore *restore = ctx;
+    enum dfs_status status = unpack(restore, write_files);
+
+    if (status == DFS_OK)
+        status = commit(restore);
+    return cli_report("RESTORE", status, &restore->why);
+}
+
+/* It prints a failure. */
 static enum dfs_status apply(struct restore *restore, enum restore_action action)
 {
     switch (action) {
     case RESTORE_CONFIRM:
-        return confirm(restore);
+        return cli_report("RESTORE", confirm(restore), &restore->why);
     case RESTORE_SET_ASIDE:
-        return set_aside(restore);
+        return cli_report("RESTORE", set_aside(restore), &restore->why);
     case RESTORE_REPLACE_STORES:
-        return replace_stores(restore);
+        return cli_report("RESTORE", replace_stores(restore), &restore->why);
     case RESTORE_WRITE:
         break;
     }
-    const enum dfs_status status = unpack(restore, write_files);
-
-    if (status != DFS_OK)
-        return status;
-    return commit(restore);
+    return host_step(write_host, restore); /* this process needs root to start the servers */
 }
 
 /* The result ------------------------------------------------------------------------------------------------------- */
 
-static void print_result(const struct restore *restore, const struct plan *plan, bool as_json)
+static void print_restored(const struct restore *restore, const struct plan *plan)
 {
     const struct replay *replay = &restore->archive.replay;
     char taken[CLI_TIME_BYTES];
 
-    if (as_json) {
-        cli_print_json(json_pack("{s:o, s:o, s:s}", "cluster", cli_json_id(&replay->cluster), "taken_ms",
-                                 cli_json_number(replay->taken_ms), "address", restore->options->address));
-        return;
-    }
     if (restore->facts.is_local) {
         char word[CLI_SHOWN_BYTES];
 
@@ -342,16 +371,64 @@ static void print_result(const struct restore *restore, const struct plan *plan,
     (void)printf("Restored the cluster as of %s, at %s.\n"
                  "A backup holds no file contents: those come from the data servers' disks.\n"
                  "Other former control hosts must keep their servers stopped until they join again.\n"
-                 "On those hosts:   systemctl disable --now dfs-auth dfs-meta dfs-control dfs-backup.timer\n"
-                 "On this host:     systemctl enable --now dfs-auth dfs-meta\n"
+                 "On those hosts:   systemctl disable --now dfs-auth dfs-meta dfs-control dfs-backup.timer\n",
+                 cli_time(replay->taken_ms, taken), restore->options->address);
+}
+
+static void print_next(const struct restore *restore)
+{
+    (void)printf("On this host:     systemctl enable --now dfs-auth dfs-meta\n"
                  "Without systemd:  dfs-control --config-dir %s\n"
                  "                  dfs-auth --config %s/auth.json\n"
                  "                  dfs-meta --config %s/meta.json\n"
                  "Data servers that still run reconnect. For reinstalled hosts, and to get failover back, run:\n"
                  "On this host:     dfs host token --control\n"
                  "On every host:    the line that it prints, with a --disk for each of that host's data disks\n",
-                 cli_time(replay->taken_ms, taken), restore->options->address, restore->directory, restore->directory,
-                 restore->directory);
+                 restore->directory, restore->directory, restore->directory);
+}
+
+static enum dfs_status start_and_invite(const struct restore *restore, bool as_json, json_t *result)
+{
+    static const struct host_disks no_disks;
+    const struct host_roles roles = {.config_dir = restore->directory, .is_control = true, .disks = &no_disks};
+    char address[DFS_ADDRESS_TEXT_BYTES];
+    CLI_SCOPED(host_invitation) invitation = {};
+    enum dfs_status status = host_units_start(&roles);
+
+    if (status == DFS_OK)
+        status = host_token_after_restore(restore->directory, address, &invitation);
+    if (status != DFS_OK) {
+        (void)fprintf(stderr, "dfs: the archive is restored, so do not repeat this command; start dfs-auth, dfs-meta "
+                              "and dfs-control, and run: dfs host token --control\n");
+        return status;
+    }
+    (void)json_object_update_missing_new(result, host_invitation_json(&invitation));
+    if (!as_json)
+        (void)printf("\nOn every host, including this one, run this line within " HOST_INVITE_CONTROL_LIFE
+                     ", with a --disk for each of\nthat host's data disks. Keep it secret.\n\n  %s\n",
+                     invitation.line.bytes);
+    return DFS_OK;
+}
+
+static enum dfs_status finish(const struct cli *cli, const struct restore *restore, const struct plan *plan)
+{
+    const struct replay *replay = &restore->archive.replay;
+    json_t *result = json_pack("{s:o, s:o, s:s, s:o}", "cluster", cli_json_id(&replay->cluster), "taken_ms",
+                               cli_json_number(replay->taken_ms), "address", restore->options->address, "file",
+                               cli_json_name(restore->search.path));
+    enum dfs_status status = DFS_OK;
+
+    if (!cli->json)
+        print_restored(restore, plan);
+    if (!restore->facts.is_local && restore->options->starts && host_units_apply(restore->directory))
+        status = start_and_invite(restore, cli->json, result);
+    else if (!restore->facts.is_local && !cli->json)
+        print_next(restore);
+    if (cli->json)
+        cli_print_json(result);
+    else
+        json_decref(result);
+    return status;
 }
 
 static enum dfs_status run(const struct cli *cli, struct restore *restore)
@@ -366,15 +443,23 @@ static enum dfs_status run(const struct cli *cli, struct restore *restore)
         return plan_report(&plan, cli, "RESTORE");
     if (plan_has(&plan, RESTORE_WRITE))
         status = check_address(restore);
+    if (status == DFS_OK && restore->search.has_searched)
+        status = confirm_choice(restore);
+    if (status != DFS_OK)
+        return cli_fail("RESTORE", status, restore->why.text);
     for (int i = 0; i < plan.count && status == DFS_OK; i++)
         status = apply(restore, plan.at[i].action);
-    if (status == DFS_OK)
-        print_result(restore, &plan, cli->json);
-    return cli_report("RESTORE", status, &restore->why);
+    if (status != DFS_OK)
+        return status;
+    return finish(cli, restore, &plan);
 }
 
 enum dfs_status cluster_restore(const struct cli *cli, const struct backup_options *options)
 {
+    /* Anyone who can write to a data disk could have put an archive there. */
+    if (search_is_needed(options) && options->fingerprint == nullptr)
+        return cli_bad_usage(cli, "missing option --fingerprint, which a search for the archive requires; it was shown "
+                                  "with the backup key, and dfs ca show prints it for any copy of ca.pem");
     struct restore restore = {.options = options, .directory = options->config_dir};
     const enum dfs_status status = run(cli, &restore);
 

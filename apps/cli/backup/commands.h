@@ -9,6 +9,8 @@ struct local_cluster;
 
 struct backup_options {
     const char *archive;
+    char *const *sources; /* for verify and restore: all operands, which are archives or directories (search.h) */
+    int sources_count;
     const char *config_dir;
     const struct local_cluster *local; /* of dfs local, which the options or the profile name; may be NULL */
     const char *data_dir;
@@ -16,10 +18,12 @@ struct backup_options {
     const char *passphrase_file;
     const char *recipient;
     const char *identity;
+    const char *fingerprint;
     const char *keep;
     const char *every;
     const char *secrets;
     bool lists;
+    bool starts;
     bool yes;
 };
 

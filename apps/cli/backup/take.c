@@ -24,6 +24,7 @@ struct output {
     struct age age;
     struct meta_archive_ops ops;
     struct meta_archive archive;
+    enum dfs_backup_place place;
     enum dfs_status status; /* of the first local failure */
     struct dfs_why why;
 };
@@ -141,6 +142,8 @@ static enum dfs_status sink_finish(void *ctx, bool commit)
     end_encryption(output);
     if (output->status == DFS_OK && target->path != NULL)
         output->status = publish(output);
+    if (output->status == DFS_OK && target->place != NULL)
+        output->place = target->place(target->ctx, output->file, output->archive.entry.modified_s * 1000);
     return output->status;
 }
 
@@ -159,7 +162,7 @@ static void run_command(struct cli_session *session, struct output *output, stru
 {
     static const struct dfs_local_sink_ops ops = {.write = sink_write, .finish = sink_finish};
     struct dfs_local *local = dfs_real_local(session->dfs->real);
-    struct dfs_client_backup backup;
+    struct dfs_client_backup backup = {.place = &output->place};
     struct cli_progress progress;
     struct cli_job job;
     uint64_t done_bytes;

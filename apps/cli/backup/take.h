@@ -15,6 +15,8 @@ struct backup_target {
     void (*on_records)(void *ctx, const uint8_t *records, size_t count);
     /* Has seen all records. A failure discards the file. */
     enum dfs_status (*approve)(void *ctx, struct dfs_why *ret_why);
+    /* The file is complete, synced and open. This may copy it, and returns what the server records. */
+    enum dfs_backup_place (*place)(void *ctx, int file, uint64_t taken_ms);
 };
 
 struct backup_taken {

@@ -35,6 +35,7 @@ struct init {
     struct init_facts facts;
     char *data_dir;
     char backup_keys[DFS_RECIPIENT_BYTES_MAX + 1];
+    struct dfs_backup_key backup_key;     /* empty with --backup-recipient */
     char address[DFS_ADDRESS_TEXT_BYTES]; /* HOST[:PORT], for the other hosts */
     uint64_t life_s;
     struct control_local local;
@@ -157,25 +158,24 @@ static void print_secrets(const struct init *init, const char *fingerprint)
     const struct first_servers *first = &init->first;
     const char *directory = first->config_dir;
 
+    (void)printf("The cluster is set up in %s. Save these values outside it; the secrets will not be shown again:\n\n"
+                 "  fingerprint of the CA   %s\n"
+                 "  password of " MAKING_ADMIN "       %s\n",
+                 directory, fingerprint, first->password);
+    if (init->recipient == nullptr)
+        (void)printf("  backup key              %s\n", init->backup_key.identity);
     if (init->facts.sets_up_host) {
-        (void)printf("The cluster is set up in %s. Save these values; the password will not be shown again:\n\n"
-                     "  fingerprint of the CA   %s\n"
-                     "  password of " MAKING_ADMIN "       %s\n\n",
-                     directory, fingerprint, first->password);
+        (void)printf("\n");
         return;
     }
-    (void)printf("The cluster is set up in %s. Save these values; the password and token will not be shown again:\n\n"
-                 "  fingerprint of the CA   %s\n"
-                 "  password of " MAKING_ADMIN "       %s\n"
-                 "  join token (%s)        %s\n\n"
+    (void)printf("  join token (%s)        %s\n\n"
                  "Next, on this host:     systemctl enable --now dfs-auth dfs-meta\n"
                  "or, without systemd:    dfs-auth --config %s/auth.json\n"
                  "                        dfs-meta --config %s/meta.json\n"
                  "                        dfs-control --config-dir %s\n"
                  "on each data host:      dfs node join %s --disk DIR --token TOKEN\n"
                  "on a client:            dfs login " MAKING_ADMIN " --cluster %s --fingerprint FINGERPRINT\n",
-                 directory, fingerprint, first->password, first->token_life, first->token, directory, directory,
-                 directory, init->address, init->address);
+                 first->token_life, first->token, directory, directory, directory, init->address, init->address);
 }
 
 static enum dfs_status create(struct init *init)
@@ -187,6 +187,12 @@ static enum dfs_status create(struct init *init)
 
     first->cluster = making_id();
     making_password(first->password);
+    if (init->recipient == nullptr) {
+        status = dfs_backup_key_create(&init->backup_key, &init->why);
+        if (status != DFS_OK)
+            return cli_fail("INIT", status, init->why.text);
+        first->options.backup_recipient = init->backup_key.recipient;
+    }
     if (!init->facts.sets_up_host)
         status = first_servers_create(first);
     else if ((status = check_ports(init)) == DFS_OK)
@@ -201,6 +207,8 @@ static enum dfs_status create(struct init *init)
     init->result = json_pack("{s:o, s:s, s:s, s:s, s:s, s:s, s:O*}", "cluster", making_id_json(&first->cluster),
                              "address", init->address, "fingerprint", fingerprint, "user", MAKING_ADMIN, "password",
                              first->password, "token", first->token, "recommended", stored);
+    if (init->recipient == nullptr)
+        (void)json_object_set_new(init->result, "backup_key", json_string(init->backup_key.identity));
     if (!init->cli->json) {
         cli_recommend_print_stored(stored);
         print_secrets(init, fingerprint);
@@ -293,7 +301,8 @@ static enum dfs_status run_init(struct cli *cli, struct init *init)
         init->result = json_pack("{s:o}", "cluster", making_id_json(&init->local.meta.cluster));
     if (init->facts.exists && !cli->json)
         (void)printf(
-            "The cluster in %s exists already. If you lack its password, run: dfs-auth user passwd " MAKING_ADMIN "\n",
+            "The cluster in %s exists already. If you lack its password, run: dfs-auth user passwd " MAKING_ADMIN "\n"
+            "If you lack its backup key, run: dfs cluster backup-key --replace\n",
             init->first.config_dir);
     for (int i = 0; i < plan.count && status == DFS_OK; i++) {
         if (plan.at[i].action == INIT_CREATE)
@@ -320,13 +329,15 @@ static void close_init(void *given)
     dfs_free(init->data_dir);
     json_decref(init->result);
     dfs_wipe(&init->first, sizeof init->first);
+    dfs_wipe(&init->backup_key, sizeof init->backup_key);
 }
 
 static const struct cli_option option_list[] = {
     HOST_DISK_OPTIONS(init, "an empty directory on a disk, for this host's blocks; can be repeated"),
     HOST_START_OPTION(init, starts),
     CLI_TEXT(init, recipient, "backup-recipient", 0, "KEY",
-             "take nightly backups for this age or SSH public key, or for all keys in this file"),
+             "encrypt the nightly backups to this age or SSH public key, or to all keys in this file;\n"
+             "default: create a key, and show it once"),
     CLI_TEXT(init, disks.zone, "zone", 0, "ZONE", "with --disk: failure domain, such as a rack"),
     CLI_TEXT(init, disks.machine, "host", 0, "NAME", "with --disk: the physical machine, if other hosts share it"),
     CLUSTER_ADDRESS(init, typed_address),

@@ -3,6 +3,7 @@
 #include "apps/cli/host/inventory.h"
 #include "apps/cli/host/invite.h"
 #include "apps/cli/host/options.h"
+#include "apps/cli/host/token.h"
 #include "apps/common/auth/stored_rank.h"
 #include "apps/common/control/etcd_program.h"
 #include "apps/common/control/moves.h"
@@ -58,7 +59,7 @@ static bool await_restore(const char *directory)
 {
     if (!control_has(directory, CONTROL_RESTORED_FILE))
         return true;
-    struct dfs_waiting *waiting = dfs_waiting_start("dfs: host token: waiting until this host's restore is complete");
+    struct dfs_waiting *waiting = dfs_waiting_start("dfs: waiting until this host's restore is complete");
     const dfs_time_ns began = dfs_real_mono();
 
     while (control_has(directory, CONTROL_RESTORED_FILE) &&
@@ -217,12 +218,16 @@ static void find_address(const struct command *command, char ret_text[DFS_ADDRES
         dfs_address_print(listed, ret_text);
 }
 
-static enum dfs_status create(struct command *command)
+static bool admits_disks(const struct given *given)
+{
+    return !given->gateway || given->control || given->replace != nullptr;
+}
+
+static enum dfs_status invite(struct command *command, char ret_address[DFS_ADDRESS_TEXT_BYTES],
+                              struct host_invitation *ret_invitation)
 {
     const struct given *given = &command->given;
-    CONTROL_SCOPED(token) record = {.disks = !given->gateway || given->control || given->replace != nullptr};
-    char address[DFS_ADDRESS_TEXT_BYTES];
-    CLI_SCOPED(host_invitation) invitation = {.address = address};
+    CONTROL_SCOPED(token) record = {.disks = admits_disks(given)};
     enum dfs_status status = check_host(command);
 
     if (given->control)
@@ -231,15 +236,39 @@ static enum dfs_status create(struct command *command)
         record.gateway = cli_given_or(given->account, ACCOUNT_DEFAULT);
     if (status != DFS_OK || (status = ask_cluster(command, &record)) != DFS_OK)
         return status;
-    find_address(command, address);
-    status = host_invite(&command->local, record, command->life_s, &invitation);
+    find_address(command, ret_address);
+    ret_invitation->address = ret_address;
+    return host_invite(&command->local, record, command->life_s, ret_invitation);
+}
+
+enum dfs_status host_token_after_restore(const char *config_dir, char ret_address[DFS_ADDRESS_TEXT_BYTES],
+                                         struct host_invitation *ret_invitation)
+{
+    struct command command = {.directory = config_dir, .life_s = HOST_INVITE_CONTROL_LIFE_S};
+    struct control_etcd etcd;
+    const enum dfs_status status = open_local(&command);
+
+    if (status != DFS_OK)
+        return status;
+    command.given.control = control_find_etcd(&etcd, nullptr) == DFS_OK;
+    if (!command.given.control)
+        (void)fprintf(stderr, "dfs: warning: etcd is not installed, so the other hosts will join only as data hosts\n");
+    return invite(&command, ret_address, ret_invitation);
+}
+
+static enum dfs_status create(struct command *command)
+{
+    char address[DFS_ADDRESS_TEXT_BYTES];
+    CLI_SCOPED(host_invitation) invitation = {};
+    const enum dfs_status status = invite(command, address, &invitation);
+
     if (status != DFS_OK)
         return status;
     if (command->cli->json)
         cli_print_json(host_invitation_json(&invitation));
     else if (isatty(STDOUT_FILENO))
         (void)printf("On the host that joins, run this line within %s, with that host's %s. Keep it secret.\n\n  %s\n",
-                     command->life, record.disks ? "disks" : "certificate", invitation.line.bytes);
+                     command->life, admits_disks(&command->given) ? "disks" : "certificate", invitation.line.bytes);
     else
         (void)printf("%s\n", invitation.line.bytes);
     return DFS_OK;

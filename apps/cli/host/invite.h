@@ -8,6 +8,7 @@
 
 /* A token for control hosts leads to all secrets. */
 #define HOST_INVITE_CONTROL_LIFE "1h"
+#define HOST_INVITE_CONTROL_LIFE_S 3600
 #define HOST_INVITE_LIFE "24h"
 
 /* Reads the value of --expires. */

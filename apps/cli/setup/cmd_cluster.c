@@ -131,8 +131,13 @@ static enum dfs_status on_archive(struct command *command,
 {
     struct local_cluster local;
     struct backup_options options = command->backup;
+    uint8_t fingerprint[DFS_FINGERPRINT_BYTES];
 
+    if (options.fingerprint != nullptr && !fingerprint_parse(options.fingerprint, fingerprint))
+        return cli_bad_usage(command->cli, "--fingerprint: expected the 64 hexadecimal digits from dfs cluster init");
     options.archive = command->cli->operands[0];
+    options.sources = command->cli->operands;
+    options.sources_count = command->cli->operands_count;
     options.config_dir = command->config_dir;
     options.data_dir = command->data_dir;
     options.address = command->address;
@@ -150,7 +155,10 @@ static enum dfs_status on_archive(struct command *command,
     CLI_TEXT(command, backup.passphrase_file, "passphrase-file", 0, "FILE", \
              "read the passphrase from FILE; default: ask for it", .group = 1)
 #define OPTION_IDENTITY \
-    CLI_TEXT(command, backup.identity, "identity", 0, "FILE", "the private key of a recipient", .group = 1)
+    CLI_TEXT(command, backup.identity, "identity", 0, "FILE", \
+             "the file with the backup key; with DISK, the default is to ask for the key", .group = 1)
+#define OPTION_FINGERPRINT \
+    CLI_TEXT(command, backup.fingerprint, "fingerprint", 0, "HEX", "accept only an archive of the cluster with this CA")
 #define OPTION_SECRETS \
     CLI_TEXT(command, backup.secrets, "secrets", 0, "DIR", "for a file of dfs meta backup, the CA, secrets and auth/", \
              .group = 1)
@@ -169,7 +177,8 @@ static const struct cli_option backup_options[] = {
              "encrypt to this age or SSH public key, or to all keys in this file", .group = 1),
     CLI_TEXT(command, backup.keep, "keep", 0, "N", "with DIR: delete all but this cluster's newest N archives"),
     CLI_TEXT(command, backup.every, "every", 0, "DURATION",
-             "how often this backup runs, so that dfs status notices when it stops"),
+             "how often this backup runs, so that dfs status notices when it stops.\n"
+             "Such an archive is also stored on the data disks"),
 };
 
 static const struct cli_option verify_options[] = {
@@ -177,6 +186,7 @@ static const struct cli_option verify_options[] = {
     OPTION_PASSPHRASE_FILE,
     OPTION_IDENTITY,
     OPTION_SECRETS,
+    OPTION_FINGERPRINT,
     CLI_FLAG(command, backup.lists, "files", 0, "list the files instead of a summary"),
 };
 
@@ -187,7 +197,11 @@ static const struct cli_option restore_options[] = {
     OPTION_PASSPHRASE_FILE,
     OPTION_IDENTITY,
     OPTION_SECRETS,
-    CLI_FLAG(command, backup.yes, "yes", 0, "on a former control host, set its old files aside without asking"),
+    OPTION_FINGERPRINT,
+    CLI_FLAG(command, backup.starts, "start", 0,
+             "start the servers with systemd, and print the line with which the hosts join again"),
+    CLI_FLAG(command, backup.yes, "yes", 0,
+             "do not ask before using an old archive, or setting a former control host's files aside"),
 };
 
 static struct command *with_defaults(const struct cli *cli, struct command *command)
@@ -233,6 +247,6 @@ CLI_COMMAND_WITH(cluster_token, run_token, command, token_options, .close = clos
 CLI_COMMAND_WITH(cluster_backup, run_backup, command, backup_options, .close = close_command,
                  .required = {"argument FILE"});
 CLI_COMMAND_WITH(cluster_verify, run_verify, command, verify_options, .close = close_command,
-                 .required = {"argument FILE"});
+                 .required = {"argument FILE or DISK"}, .optional = CLI_ANY);
 CLI_COMMAND_WITH(cluster_restore, run_restore, command, restore_options, .close = close_command,
-                 .required = {"argument FILE"});
+                 .required = {"argument FILE or DISK"}, .optional = CLI_ANY);

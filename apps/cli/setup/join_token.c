@@ -20,25 +20,38 @@
 
 /* Fingerprints ----------------------------------------------------------------------------------------------------- */
 
-enum dfs_status fingerprint_of_file(const char *file, char ret_text[FINGERPRINT_TEXT_BYTES], struct dfs_why *ret_why)
+static enum dfs_status fingerprint_of_text(const char *text, const char *source, char ret_text[FINGERPRINT_TEXT_BYTES],
+                                           struct dfs_why *ret_why)
 {
     uint8_t bytes[DFS_FINGERPRINT_BYTES];
-    char *text = NULL;
-    enum dfs_status status = dfs_file_read(file, PEM_FILE_BYTES_MAX, &text, NULL, ret_why);
+    const char *root = text;
 
-    if (status == DFS_OK) {
-        const char *root = text;
+    for (const char *at = text; (at = strstr(at, PEM_BEGIN)) != NULL; at++)
+        root = at;
+    const enum dfs_status status = dfs_cert_fingerprint(root, bytes);
 
-        for (const char *at = text; (at = strstr(at, PEM_BEGIN)) != NULL; at++)
-            root = at;
-        status = dfs_cert_fingerprint(root, bytes);
-        if (status != DFS_OK)
-            dfs_why_set(ret_why, "%.300s: no certificate found in the file", file);
-    }
     if (status == DFS_OK)
         dfs_hex_encode(bytes, sizeof bytes, ret_text);
-    dfs_free(text);
+    else
+        dfs_why_set(ret_why, "%.300s: no certificate found in the file", source);
     return status;
+}
+
+enum dfs_status fingerprint_of_file(const char *file, char ret_text[FINGERPRINT_TEXT_BYTES], struct dfs_why *ret_why)
+{
+    DFS_OWNED char *text = NULL;
+    const enum dfs_status status = dfs_file_read(file, PEM_FILE_BYTES_MAX, &text, NULL, ret_why);
+
+    if (status != DFS_OK)
+        return status;
+    return fingerprint_of_text(text, file, ret_text, ret_why);
+}
+
+enum dfs_status fingerprint_of_ca(const char *ca, char ret_text[FINGERPRINT_TEXT_BYTES], struct dfs_why *ret_why)
+{
+    if (strstr(ca, PEM_BEGIN) != NULL)
+        return fingerprint_of_text(ca, "the profile", ret_text, ret_why);
+    return fingerprint_of_file(ca, ret_text, ret_why);
 }
 
 bool fingerprint_parse(const char *text, uint8_t ret_fingerprint[DFS_FINGERPRINT_BYTES])

@@ -27,6 +27,8 @@ struct join_token {
 
 /* The fingerprint of the root CA, which is the last certificate in this file. BAD_CONFIG: there is none. */
 enum dfs_status fingerprint_of_file(const char *file, char ret_text[FINGERPRINT_TEXT_BYTES], struct dfs_why *ret_why);
+/* The same for a profile's "ca", which is a file's name or its text. */
+enum dfs_status fingerprint_of_ca(const char *ca, char ret_text[FINGERPRINT_TEXT_BYTES], struct dfs_why *ret_why);
 
 /* Reads 64 hexadecimal digits; colons between them are fine. */
 bool fingerprint_parse(const char *text, uint8_t ret_fingerprint[DFS_FINGERPRINT_BYTES]);

@@ -1,8 +1,10 @@
 #include "apps/common/backup/recipient.h"
 
 #include "apps/common/os/file.h"
+#include "core/base/mac.h"
 #include "core/base/mem.h"
 
+#include <ctype.h>
 #include <openssl/evp.h>
 #include <stdio.h>
 #include <string.h>
@@ -11,6 +13,8 @@
 #define BLANKS " \t\r"
 
 #define AGE_PREFIX "age1"
+#define AGE_SECRET_PREFIX "age-secret-key-1"
+#define X25519_BYTES 32
 #define AGE_KEY_CHARACTERS 52 /* of five bits each */
 #define AGE_CHECKSUM_CHARACTERS 6
 #define ED25519_BYTES 32
@@ -32,20 +36,74 @@ static uint32_t checksum_add(uint32_t checksum, uint32_t value)
     return next;
 }
 
+static const char alphabet[] = "qpzry9x8gf2tvdw0s3jn54khce6mua7l";
+
+/* Of a text in lower case, whose first `label` characters precede the separator. A valid key has the checksum 1. */
+static uint32_t checksum_of(const char *text, size_t label)
+{
+    uint32_t checksum = 1;
+
+    for (size_t i = 0; i < label; i++)
+        checksum = checksum_add(checksum, (uint32_t)text[i] >> 5);
+    checksum = checksum_add(checksum, 0);
+    for (size_t i = 0; i < label; i++)
+        checksum = checksum_add(checksum, (uint32_t)text[i] & 31);
+    for (const char *data = text + label + 1; *data != '\0'; data++)
+        checksum = checksum_add(checksum, (uint32_t)(strchr(alphabet, *data) - alphabet));
+    return checksum;
+}
+
 static bool is_age_key(const char *key)
 {
-    static const char alphabet[] = "qpzry9x8gf2tvdw0s3jn54khce6mua7l";
-    static const uint8_t label[] = {'a' >> 5, 'g' >> 5, 'e' >> 5, 0, 'a' & 31, 'g' & 31, 'e' & 31};
     const char *data = key + strlen(AGE_PREFIX);
-    uint32_t checksum = 1;
 
     if (strlen(data) != AGE_KEY_CHARACTERS + AGE_CHECKSUM_CHARACTERS || strspn(data, alphabet) != strlen(data))
         return false;
-    for (size_t i = 0; i < sizeof label; i++)
-        checksum = checksum_add(checksum, label[i]);
-    for (; *data != '\0'; data++)
-        checksum = checksum_add(checksum, (uint32_t)(strchr(alphabet, *data) - alphabet));
-    return checksum == 1;
+    return checksum_of(key, strlen(AGE_PREFIX) - 1) == 1;
+}
+
+/* `prefix` ends with the separator. */
+static void write_age_key(const char *prefix, const uint8_t key[X25519_BYTES], char *ret_text)
+{
+    char *data = stpcpy(ret_text, prefix);
+    char *end = data + AGE_KEY_CHARACTERS;
+
+    for (unsigned i = 0; i < AGE_KEY_CHARACTERS; i++) {
+        unsigned value = 0;
+
+        for (unsigned bit = 5 * i; bit < 5 * i + 5; bit++)
+            value = value << 1 | (bit < 8 * X25519_BYTES && (key[bit / 8] >> (7 - bit % 8) & 1) != 0);
+        data[i] = alphabet[value];
+    }
+    memset(end, alphabet[0], AGE_CHECKSUM_CHARACTERS);
+    end[AGE_CHECKSUM_CHARACTERS] = '\0';
+    const uint32_t checksum = checksum_of(ret_text, strlen(prefix) - 1) ^ 1;
+
+    for (unsigned i = 0; i < AGE_CHECKSUM_CHARACTERS; i++)
+        end[i] = alphabet[checksum >> 5 * (AGE_CHECKSUM_CHARACTERS - 1 - i) & 31];
+}
+
+enum dfs_status dfs_backup_key_create(struct dfs_backup_key *ret_key, struct dfs_why *ret_why)
+{
+    static_assert(sizeof ret_key->identity >= sizeof AGE_SECRET_PREFIX + AGE_KEY_CHARACTERS + AGE_CHECKSUM_CHARACTERS);
+    static_assert(sizeof ret_key->recipient >= sizeof AGE_PREFIX + AGE_KEY_CHARACTERS + AGE_CHECKSUM_CHARACTERS);
+    EVP_PKEY *pair = EVP_PKEY_Q_keygen(nullptr, nullptr, "X25519");
+    uint8_t secret[X25519_BYTES];
+    uint8_t point[X25519_BYTES];
+    const bool is_made = pair != nullptr && EVP_PKEY_get_raw_private_key(pair, secret, &(size_t){sizeof secret}) == 1 &&
+                         EVP_PKEY_get_raw_public_key(pair, point, &(size_t){sizeof point}) == 1;
+
+    EVP_PKEY_free(pair);
+    if (!is_made) {
+        dfs_why_set(ret_why, "OpenSSL cannot generate an X25519 key; use an SSH RSA key as the backup recipient");
+        return DFS_BAD_CONFIG;
+    }
+    write_age_key(AGE_PREFIX, point, ret_key->recipient);
+    write_age_key(AGE_SECRET_PREFIX, secret, ret_key->identity);
+    dfs_wipe(secret, sizeof secret);
+    for (char *at = ret_key->identity; *at != '\0'; at++)
+        *at = (char)toupper((unsigned char)*at);
+    return DFS_OK;
 }
 
 /* An SSH key is a sequence of fields, each after its length (RFC 4253). */

@@ -1,4 +1,4 @@
-/* recipient.h - reads the value of the setting backup_recipient: public keys to which age(1) can encrypt. */
+/* recipient.h - reads or creates the value of the setting backup_recipient: public keys to which age(1) can encrypt. */
 #ifndef DFS_APPS_COMMON_BACKUP_RECIPIENT_H
 #define DFS_APPS_COMMON_BACKUP_RECIPIENT_H
 
@@ -14,5 +14,14 @@
  */
 enum dfs_status dfs_recipient_parse(const char *typed, char ret_keys[DFS_RECIPIENT_BYTES_MAX + 1],
                                     struct dfs_why *ret_why);
+
+/* An age key pair, as age-keygen writes it. The caller wipes it. */
+struct dfs_backup_key {
+    char identity[80];  /* AGE-SECRET-KEY-1... */
+    char recipient[64]; /* age1... */
+};
+
+/* The program age is not needed. */
+enum dfs_status dfs_backup_key_create(struct dfs_backup_key *ret_key, struct dfs_why *ret_why);
 
 #endif
