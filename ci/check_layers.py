@@ -155,7 +155,7 @@ ONLY = {
     "expat.h": ("core/s3/format/xml.c",),
     "uv.h": ("net_real/*", "apps/*", "tests/*"),
     "microhttpd.h": ("apps/*",),
-    "curl/curl.h": ("net_real/etcd/*",),
+    "curl/curl.h": ("net_real/etcd/*", "apps/control/post.c"),
     "etcd.pb-c.h": ("net_real/etcd/*", "tests/unit/etcd/*"),
     "cmocka.h": ("tests/*",),
 }

@@ -10,6 +10,7 @@
 #include "apps/control/agent.h"
 #include "apps/control/backups.h"
 #include "apps/control/export.h"
+#include "apps/control/webhook.h"
 #include "apps/options/options.h"
 #include "core/base/mem.h"
 #include "net_real/etcd/call.h"
@@ -69,6 +70,8 @@ static void serve(const char *directory)
     (void)signal(SIGPIPE, SIG_IGN);
     dfs_log_open(PROGRAM, DFS_LOG_INFO, DFS_LOG_TEXT);
     dfs_log(DFS_LOG_INFO, "started", "version " DFS_VERSION DFS_COMMIT);
+    struct webhook *webhook = webhook_start(directory);
+
     dfs_notify("READY=1");
     do {
         const unsigned ms = agent_round(agent);
@@ -81,6 +84,7 @@ static void serve(const char *directory)
             agent_hurry(agent);
     } while (received != SIGTERM && received != SIGINT);
     dfs_notify("STOPPING=1");
+    webhook_stop(webhook);
     backups_free(backups);
     agent_free(agent);
     dfs_log_flush();
@@ -117,6 +121,7 @@ static int run(int argc, char **argv)
     if (values[OPTION_HELP] != nullptr) {
         (void)printf("usage: " PROGRAM " [OPTION...]\n"
                      "The control agent runs this host's etcd member, and carries out the dfs control commands.\n"
+                     "It sends the cluster's problems to the setting webhook.\n"
                      "It also writes the nightly backups, if the cluster has the setting backup_recipient.\n\n");
         dfs_options_help(option_list, OPTION_COUNT);
         return 0;

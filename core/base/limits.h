@@ -132,6 +132,12 @@
 #define DFS_SETTINGS_PAGE_MAX 64
 /* The public keys of the setting backup_recipient. An RSA key of 4096 bits takes 724. */
 #define DFS_RECIPIENT_BYTES_MAX 4096
+/* The setting webhook, and the list of the problems that were sent there. */
+#define DFS_WEBHOOK_BYTES_MAX 2048
+#define DFS_WEBHOOK_LEDGER_BYTES_MAX 60000
+/* A data server's directory, and the device that is mounted there. Longer names are cut. */
+#define DFS_DISK_PATH_BYTES_MAX 128
+#define DFS_DISK_DEVICE_BYTES_MAX 64
 #define DFS_QUOTAS_PAGE_MAX 32
 #define DFS_LEASES_PAGE_MAX 256
 /* Inode numbers that a mount with write-behind gets at a time, and the directories that it may hold for writing. */

@@ -420,7 +420,11 @@
     /* Backups */ \
     REPLY(283, BACKUP_PENDING, backup_pending, ONE, "A backup's checkpoint has advanced, but is not complete yet.") \
     MESSAGE(284, STORE_ARCHIVE, store_archive, ONE, "A control host sends a chunk of a backup archive.") \
-    MESSAGE(285, ARCHIVE_STORED, archive_stored, ONE, "A data server reports how much of a backup archive it has.")
+    MESSAGE(285, ARCHIVE_STORED, archive_stored, ONE, "A data server reports how much of a backup archive it has.") \
+    /* The webhook */ \
+    REQUEST(286, WEBHOOK, webhook, ONE, "A control agent asks whether it is to send the cluster's problems to the webhook.", \
+            WEBHOOK_DONE, ADMIN, DFS_QUIET | DFS_FROM_STANDBY, "webhook") \
+    REPLY(287, WEBHOOK_DONE, webhook_done, ONE, "The webhook, its sender, and the problems that it has been sent.")
 
 /* The flags of a REQUEST. */
 #define DFS_ONCE 1u         /* the client draws the field `operation`, so that a retry is not applied twice */

@@ -206,7 +206,8 @@ static const struct dfs_layout obstacle = LAYOUT(NUM(kind), CHARS(words));
 #define TYPE struct dfs_data_config
 static const struct dfs_layout data_config =
     LAYOUT(ID(cluster), CHARS(name), CHARS(zone), CHARS(host), NUM(filesystem), NUM(capacity_bytes), NUM(conns_max),
-           NUM(accept_older_journal), NUM(pool_bytes), NUM(frame_bytes), CHARS(issuer), NUM(is_on_system_disk));
+           NUM(accept_older_journal), NUM(pool_bytes), NUM(frame_bytes), CHARS(issuer), CHARS(path), CHARS(device),
+           NUM(is_on_system_disk));
 #undef TYPE
 static const struct dfs_layout none = {.fields = (const struct dfs_field[1]){{0}}};
 

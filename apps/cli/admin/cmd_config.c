@@ -2,6 +2,7 @@
 #include "apps/cli/admin/setting_value.h"
 #include "apps/cli/calls.h"
 #include "apps/common/backup/recipient.h"
+#include "apps/common/status/chat.h"
 #include "core/conf/words.h"
 #include "core/meta/meta.h"
 
@@ -13,20 +14,23 @@ static const char *const names[] = {"data_transport",
 #define X(name, ...) #name,
                                     DFS_META_SETTINGS(X)
 #undef X
-                                        DFS_BACKUP_RECIPIENT};
+                                        DFS_BACKUP_RECIPIENT,
+                                    DFS_WEBHOOK};
 
-/* It is only stored in the cluster, so the table of the configuration files' settings lacks it. */
+/* These texts are only stored in the cluster, so the table of the configuration files' settings lacks them. */
 static const struct dfs_conf_key recipient_row = {
     .name = DFS_BACKUP_RECIPIENT, .help = "Public keys to which every control host encrypts a nightly backup."};
+static const struct dfs_conf_key webhook_row = {.name = DFS_WEBHOOK,
+                                                .help = "The URL to which each new or ended problem is sent."};
 
-#define NO_RECIPIENT "none"
+#define NO_TEXT "none"
 #define VALUE_COLUMNS 10
 
 struct change {
     const struct dfs_conf_key *row;
     bool is_set;
     int64_t value;
-    char keys[DFS_RECIPIENT_BYTES_MAX + 1]; /* the value of recipient_row */
+    char text[DFS_RECIPIENT_BYTES_MAX + 1]; /* the value of those two */
 };
 
 /* A setting as the leader reports it. */
@@ -39,7 +43,12 @@ struct setting {
     bool is_in_file;
     bool overrides_file;
 };
-static_assert(DFS_RECIPIENT_BYTES_MAX >= DFS_QUOTED_BYTES);
+static_assert(DFS_RECIPIENT_BYTES_MAX >= DFS_QUOTED_BYTES && DFS_RECIPIENT_BYTES_MAX >= DFS_WEBHOOK_BYTES_MAX);
+
+static bool is_text(const struct dfs_conf_key *row)
+{
+    return row == &recipient_row || row == &webhook_row;
+}
 
 /* Operands --------------------------------------------------------------------------------------------------------- */
 
@@ -76,6 +85,8 @@ static const struct dfs_conf_key *find_row(const struct cli *cli, const char *ty
         name[i] = (char)(typed[i] == '-' ? '_' : tolower((unsigned char)typed[i]));
     if (strcmp(name, recipient_row.name) == 0)
         return &recipient_row;
+    if (strcmp(name, webhook_row.name) == 0)
+        return &webhook_row;
     for (size_t i = 0; i < DFS_META_SETTING_COUNT; i++)
         if (strcmp(name, names[i]) == 0)
             return dfs_keytable_find(&dfs_settings_table, name);
@@ -83,14 +94,27 @@ static const struct dfs_conf_key *find_row(const struct cli *cli, const char *ty
     return nullptr;
 }
 
+/* The URL is a secret, so "-" reads it from standard input. */
+static enum dfs_status parse_webhook(struct change *change, const char *typed, struct dfs_why *ret_why)
+{
+    if (strcmp(typed, "-") != 0)
+        (void)snprintf(change->text, sizeof change->text, "%s", typed);
+    else if (fgets(change->text, sizeof change->text, stdin) != nullptr)
+        change->text[strcspn(change->text, "\r\n")] = '\0';
+    return dfs_chat_check_url(change->text, ret_why);
+}
+
 static enum dfs_status parse_value(struct change *change, const char *typed, struct dfs_why *ret_why)
 {
-    if (change->row != &recipient_row)
+    if (!is_text(change->row))
         return cli_setting_parse(change->row, typed, &change->value, ret_why);
-    if (strcmp(typed, NO_RECIPIENT) != 0)
-        return dfs_recipient_parse(typed, change->keys, ret_why);
-    change->is_set = false; /* so that every value of dfs config list can be set again */
-    return DFS_OK;
+    if (strcmp(typed, NO_TEXT) == 0) { /* so that every value of dfs config list can be set again */
+        change->is_set = false;
+        return DFS_OK;
+    }
+    if (change->row == &webhook_row)
+        return parse_webhook(change, typed, ret_why);
+    return dfs_recipient_parse(typed, change->text, ret_why);
 }
 
 /* Reading ---------------------------------------------------------------------------------------------------------- */
@@ -114,13 +138,12 @@ static struct setting setting_of(const struct dfs_conf_key *row, const struct df
     return setting;
 }
 
-static struct setting recipient_of(struct dfs_text keys)
+static struct setting text_setting_of(const struct dfs_conf_key *row, struct dfs_text text)
 {
-    struct setting setting = {
-        .row = &recipient_row, .value = NO_RECIPIENT, .source = "default", .usual = {NO_RECIPIENT}};
+    struct setting setting = {.row = row, .value = NO_TEXT, .source = "default", .usual = {NO_TEXT}};
 
-    if (keys.count > 0) {
-        (void)snprintf(setting.value, sizeof setting.value, "%s", keys.at);
+    if (text.count > 0) {
+        (void)snprintf(setting.value, sizeof setting.value, "%s", text.at);
         setting.source = "cluster";
     }
     return setting;
@@ -139,7 +162,9 @@ static size_t select_settings(const struct dfs_m_settings_done *done, const stru
             settings[count++] = setting_of(row, done, i);
     }
     if (wanted == nullptr || wanted == &recipient_row)
-        settings[count++] = recipient_of(done->backup_recipient);
+        settings[count++] = text_setting_of(&recipient_row, done->backup_recipient);
+    if (wanted == nullptr || wanted == &webhook_row)
+        settings[count++] = text_setting_of(&webhook_row, done->webhook);
     return count;
 }
 
@@ -175,7 +200,7 @@ static void print_list(const struct setting *settings, size_t count, bool as_jso
     }
     (void)printf("%-20s  %-10s  %s\n", "NAME", "VALUE", "SOURCE");
     for (const struct setting *setting = settings; setting < settings + count; setting++) {
-        if (setting->row == &recipient_row && strlen(setting->value) > VALUE_COLUMNS)
+        if (is_text(setting->row) && strlen(setting->value) > VALUE_COLUMNS)
             (void)printf("%-20s  %.*s...  ", setting->row->name, VALUE_COLUMNS - 3, setting->value);
         else
             (void)printf("%-20s  %-*s  ", setting->row->name, VALUE_COLUMNS, dfs_quote_text(setting->value).text);
@@ -189,13 +214,18 @@ static void print_change(const struct setting *setting)
     const char *name = setting->row->name;
     const char *value = setting->value;
 
+    if (setting->row == &webhook_row && strcmp(value, NO_TEXT) != 0) {
+        (void)printf("webhook is now set. A control host sends a first message within a few seconds.\n"
+                     "If that does not arrive, dfs status shows the reason.\n");
+        return;
+    }
     (void)printf("%s is now %s (source: ", name, value);
     print_source(setting);
     (void)printf(")\n");
     if (strcmp(name, "replication") == 0)
         (void)printf("Existing files keep their replicas. Change those with dfs replication raise, or dfs replication "
                      "set N PATH.\n");
-    if (setting->row == &recipient_row && strcmp(value, NO_RECIPIENT) == 0)
+    if (setting->row == &recipient_row && strcmp(value, NO_TEXT) == 0)
         (void)printf("The control hosts take no more nightly backups. Their archives remain.\n");
     else if (setting->row == &recipient_row)
         (void)printf(
@@ -251,7 +281,7 @@ static enum dfs_status show(struct cli *cli, const struct dfs_conf_key *row, boo
         status = cli_call_settings(&cli->session, "CONFIG", nullptr, &done);
     if (status != DFS_OK)
         return status;
-    DFS_OWNED struct setting *settings = dfs_alloc_zero_array(done->settings_count + 1, sizeof *settings);
+    DFS_OWNED struct setting *settings = dfs_alloc_zero_array(done->settings_count + 2, sizeof *settings);
     const size_t count = select_settings(done, row, settings);
 
     if (count == 0)
@@ -277,7 +307,7 @@ static enum dfs_status apply(struct cli *cli, const struct change *change)
     const struct dfs_m_set_setting request = {.name = dfs_text_of(change->row->name),
                                               .is_set = change->is_set,
                                               .value = (uint64_t)change->value,
-                                              .text = dfs_text_of(change->keys)};
+                                              .text = dfs_text_of(change->text)};
     enum dfs_status status = cli_connect(cli, "CONFIG");
 
     if (status == DFS_OK)

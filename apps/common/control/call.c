@@ -37,6 +37,8 @@ struct call {
     struct page *page;               /* for NODES_2 */
     struct loss *loss;               /* for WITHOUT */
     char *ret_keys;                  /* for SETTINGS */
+    control_take take;               /* for any other request */
+    void *ctx;
     struct dfs_why *why;
 
     struct dfs_real *real;
@@ -123,6 +125,8 @@ static void on_message(struct call *call, const struct dfs_incoming *in)
         finish(call, (enum dfs_status)m->status.status, m->status.words);
     } else if (in->request != call->request) {
         return; /* the welcome, or a cluster map */
+    } else if (call->take != NULL && call->take(call->ctx, in->number, m)) {
+        finish(call, DFS_OK, none);
     } else if (in->number == DFS_MSG_CONTROL_DONE && call->ret_json != NULL) {
         *call->ret_json = json_loadb(m->control_done.json.at, m->control_done.json.count, 0, NULL);
         finish(call, *call->ret_json != NULL ? DFS_OK : DFS_BAD_REQUEST, none);
@@ -430,6 +434,12 @@ static enum dfs_status call_address(const struct control_local *local, struct df
     route.timeout_ns = CONTROL_CALL_NS;
     call.route = &route;
     return run(&call);
+}
+
+enum dfs_status control_call_meta(const struct control_local *local, struct dfs_addr to, uint32_t number,
+                                  const void *body, control_take take, void *ctx)
+{
+    return call_address(local, to, (struct call){.number = number, .body = body, .take = take, .ctx = ctx});
 }
 
 enum dfs_status control_fetch_recipient(const struct control_local *local, struct dfs_addr to,

@@ -95,6 +95,11 @@ enum dfs_status control_fetch_servers_at(const struct control_local *local, stru
 void control_report_service(const struct control_local *local, struct dfs_addr to,
                             const struct dfs_m_report_service *report);
 
+/* Sends any request to the metadata server at `to`. `take` returns whether the reply is the expected one. */
+typedef bool (*control_take)(void *ctx, uint32_t number, const union dfs_any_message *reply);
+enum dfs_status control_call_meta(const struct control_local *local, struct dfs_addr to, uint32_t number,
+                                  const void *body, control_take take, void *ctx);
+
 /* Whether a TCP connection to the address succeeds within a second. */
 bool control_port_accepts(const struct dfs_addr *addr);
 

@@ -3,6 +3,7 @@
  */
 #include "core/meta/access/audit.h"
 #include "core/meta/admin/services.h"
+#include "core/meta/admin/webhook.h"
 #include "core/meta/admit/admit.h"
 #include "core/meta/nodes/table.h"
 #include "core/meta/persist/append.h"
@@ -27,12 +28,12 @@ struct meta_result meta_on_settings(struct dfs_meta *meta, struct meta_request *
         listed[i] = (struct dfs_w_setting){dfs_text_of(meta_setting_name((enum dfs_meta_setting)i)), setting->value,
                                            setting->is_set, setting->file_value};
     }
-    return meta_answer(
-        meta, request,
-        &(struct dfs_m_settings_done){.settings = listed,
-                                      .settings_count = DFS_META_SETTING_COUNT,
-                                      .in_file = meta->config.in_file,
-                                      .backup_recipient = dfs_text_of(meta->settings->backup_recipient)});
+    return meta_answer(meta, request,
+                       &(struct dfs_m_settings_done){.settings = listed,
+                                                     .settings_count = DFS_META_SETTING_COUNT,
+                                                     .in_file = meta->config.in_file,
+                                                     .backup_recipient = dfs_text_of(meta->settings->backup_recipient),
+                                                     .webhook = dfs_text_of(meta->settings->webhook.url)});
 }
 
 struct meta_result meta_on_mount_defaults(struct dfs_meta *meta, struct meta_request *request,
@@ -152,6 +153,8 @@ struct meta_result meta_on_set_setting(struct dfs_meta *meta, struct meta_reques
 {
     if (names_recipient(body))
         return set_recipient(meta, request, body);
+    if (dfs_text_equal(body->name, dfs_text_of(DFS_WEBHOOK)))
+        return meta_webhook_set(meta, request, body);
     const enum dfs_meta_setting setting = meta_setting_find(body->name);
     const char *why = objection(meta, setting, body);
     struct meta_settings next = *meta->settings;

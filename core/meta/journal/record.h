@@ -188,11 +188,12 @@
 /* What NODE has no room for, behind the NODE record of that number. name: what people call the data server.
  * forgotten: it is gone for good, and in no list until it joins again. revoked: it may not join again. gone: why it was evicted, as far as was known, at wall
  * time gone_ms; 0: it was not. http: for core/meta/targets.h. host: as in JOIN_2; 0.4 stored it only with http.
- * replaced_s: hosts that had its identity before this time may not join. */
+ * replaced_s: hosts that had its identity before this time may not join. path, device: as in JOIN_2. */
 #define META_FIELDS_R_SERVER(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     NUM(S, number, uint16_t, 2, 0, DFS_NODES_MAX - 1) TEXT(S, name, DFS_SERVER_NAME_BYTES_MAX) DFS_BOOL(NUM, S, forgotten) \
     DFS_BOOL(NUM, S, revoked) TEXT(S, gone, META_GONE_BYTES_MAX) DFS_U64(NUM, S, gone_ms) \
-    ADDR(S, http) TEXT(S, host, DFS_HOST_NAME_BYTES_MAX) DFS_U64(NUM, S, replaced_s)
+    ADDR(S, http) TEXT(S, host, DFS_HOST_NAME_BYTES_MAX) DFS_U64(NUM, S, replaced_s) \
+    TEXT(S, path, DFS_DISK_PATH_BYTES_MAX) TEXT(S, device, DFS_DISK_DEVICE_BYTES_MAX)
 #define META_GONE_BYTES_MAX 200
 
 /*
@@ -300,9 +301,11 @@
 #define META_FIELDS_R_ROOT(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, file) DFS_U64(NUM, S, root)
 
-/* All settings that are stored in the cluster. backup_recipient needs format 8; empty: it is not set. */
+/* All settings that are stored in the cluster. backup_recipient needs format 8, and webhook format 9; empty: it
+ * is not set. webhook_edition: as in WEBHOOK_DONE. */
 #define META_FIELDS_R_SETTINGS(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
-    LIST(S, values, value, DFS_SETTINGS_PAGE_MAX) TEXT(S, backup_recipient, DFS_RECIPIENT_BYTES_MAX)
+    LIST(S, values, value, DFS_SETTINGS_PAGE_MAX) TEXT(S, backup_recipient, DFS_RECIPIENT_BYTES_MAX) \
+    SECRET(S, webhook, DFS_WEBHOOK_BYTES_MAX) DFS_U64(NUM, S, webhook_edition)
 
 /* The limits of an account; each may be DFS_UNLIMITED. Those of a directory are in its FOLDER record. */
 #define META_FIELDS_R_QUOTA(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \

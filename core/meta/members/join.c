@@ -172,11 +172,16 @@ static void record_server(struct dfs_meta *meta, const struct meta_node *node, c
         .name = join->name.count > 0 ? join->name : dfs_text_of(node->name),
         .http = join->http,
         .host = join->host,
+        .path = join->path,
+        .device = join->device.count > 0 ? join->device : dfs_text_of(node->device), /* a missing disk has none */
     };
+    const bool has_moved = !dfs_text_equal(record.host, dfs_text_of(node->host)) ||
+                           !dfs_text_equal(record.path, dfs_text_of(node->path)) ||
+                           !dfs_text_equal(record.device, dfs_text_of(node->device));
 
     if (node->forgotten || node->gone_ms != 0 || node->replaced_s != record.replaced_s ||
         !dfs_text_equal(record.name, dfs_text_of(node->name)) || !dfs_addr_equal(&record.http, &node->http) ||
-        !dfs_text_equal(record.host, dfs_text_of(node->host)))
+        has_moved)
         meta_append(meta, META_RECORD_SERVER, &record);
 }
 

@@ -139,7 +139,7 @@ static void write_head(struct dfs_meta *meta)
     piece_put(meta, META_RECORD_REBALANCE, &meta->records->rebalance);
     if (meta->records->features != 0)
         piece_put(meta, META_RECORD_FEATURES, &(struct meta_r_features){meta->records->features});
-    if (settings.values_count > 0 || settings.backup_recipient.count > 0)
+    if (settings.values_count > 0 || settings.backup_recipient.count > 0 || settings.webhook.count > 0)
         piece_put(meta, META_RECORD_SETTINGS, &settings);
     if (meta->hosts->record.revision != 0)
         piece_put(meta, META_RECORD_HOSTS, &meta->hosts->record);

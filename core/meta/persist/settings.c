@@ -33,6 +33,8 @@ void meta_settings_init(struct dfs_meta *meta)
 
 void meta_settings_close(struct dfs_meta *meta)
 {
+    if (meta->settings != NULL)
+        dfs_free(meta->settings->webhook.ledger);
     dfs_free(meta->settings);
     meta->settings = NULL;
 }
@@ -72,6 +74,14 @@ static void configure(struct dfs_meta *meta)
         meta_trash_keep_changed(meta, trash_keep_ns);
 }
 
+/* `text` may be the present one. */
+static void keep_text(char *room, struct dfs_text text)
+{
+    if (text.count > 0)
+        memmove(room, text.at, text.count);
+    room[text.count] = '\0';
+}
+
 enum dfs_status meta_settings_apply(struct dfs_meta *meta, const struct meta_r_settings *record)
 {
     struct meta_setting *at = meta->settings->at;
@@ -91,9 +101,9 @@ enum dfs_status meta_settings_apply(struct dfs_meta *meta, const struct meta_r_s
         at[setting].is_set = true;
         at[setting].value = value;
     }
-    if (record->backup_recipient.count > 0) /* it may be the present text */
-        memmove(meta->settings->backup_recipient, record->backup_recipient.at, record->backup_recipient.count);
-    meta->settings->backup_recipient[record->backup_recipient.count] = '\0';
+    keep_text(meta->settings->backup_recipient, record->backup_recipient);
+    keep_text(meta->settings->webhook.url, record->webhook);
+    meta->settings->webhook.edition = record->webhook_edition;
     configure(meta);
     return DFS_OK;
 }
@@ -101,7 +111,10 @@ enum dfs_status meta_settings_apply(struct dfs_meta *meta, const struct meta_r_s
 struct meta_r_settings meta_settings_record(const struct meta_settings *settings,
                                             struct dfs_w_value room[DFS_META_SETTING_COUNT])
 {
-    struct meta_r_settings record = {.values = room, .backup_recipient = dfs_text_of(settings->backup_recipient)};
+    struct meta_r_settings record = {.values = room,
+                                     .backup_recipient = dfs_text_of(settings->backup_recipient),
+                                     .webhook = dfs_text_of(settings->webhook.url),
+                                     .webhook_edition = settings->webhook.edition};
 
     for (uint32_t i = 0; i < DFS_META_SETTING_COUNT; i++)
         if (settings->at[i].is_set)

@@ -10,6 +10,18 @@
 #include "core/meta/journal/record.h"
 #include "core/meta/server/server.h"
 
+/* See core/meta/admin/webhook.h. Only the first two fields are journaled. Times are fair time. */
+struct meta_webhook {
+    char url[DFS_WEBHOOK_BYTES_MAX + 1]; /* "": it is not set */
+    uint64_t edition;
+    dfs_time_ns heard_at; /* from any agent */
+    struct dfs_id sender;
+    dfs_time_ns lease_until;
+    char failure[DFS_WORDS_BYTES_MAX + 1]; /* of the last attempt; "": none */
+    uint64_t serial;
+    char *ledger; /* NULL while `serial` is 0 */
+};
+
 struct meta_settings {
     struct meta_setting {
         bool is_set;
@@ -17,7 +29,8 @@ struct meta_settings {
         uint64_t file_value;
     } at[DFS_META_SETTING_COUNT];
     char backup_recipient[DFS_RECIPIENT_BYTES_MAX + 1]; /* "": it is not set */
-    dfs_time_ns changed_at;                             /* while this server was running; 0: never */
+    struct meta_webhook webhook;
+    dfs_time_ns changed_at; /* while this server was running; 0: never */
 };
 
 void meta_settings_init(struct dfs_meta *meta);

@@ -38,16 +38,28 @@
     DFS_U8(NUM, S, reserved)
 
 /* in_file: bit N is set if the leader's configuration file names settings[N], even with the default value.
- * backup_recipient: public keys, one on each line; empty: it is not set. */
+ * backup_recipient: public keys, one on each line; empty: it is not set. webhook: its URL, or empty. */
 #define DFS_FIELDS_M_SETTINGS_DONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     LIST(S, settings, setting, DFS_SETTINGS_PAGE_MAX) DFS_U64(NUM, S, in_file) \
-    TEXT(S, backup_recipient, DFS_RECIPIENT_BYTES_MAX)
+    TEXT(S, backup_recipient, DFS_RECIPIENT_BYTES_MAX) SECRET(S, webhook, DFS_WEBHOOK_BYTES_MAX)
 
-/* is_set 0: the configuration files apply again. text: the value of DFS_BACKUP_RECIPIENT, which is not a number. */
+/* is_set 0: the configuration files apply again. text: the value of these two, which are not numbers. */
 #define DFS_BACKUP_RECIPIENT "backup_recipient"
+#define DFS_WEBHOOK "webhook"
 #define DFS_FIELDS_M_SET_SETTING(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     ID(S, operation) TEXT(S, name, DFS_SETTING_NAME_BYTES_MAX) DFS_BOOL(NUM, S, is_set) DFS_U64(NUM, S, value) \
-    TEXT(S, text, DFS_RECIPIENT_BYTES_MAX)
+    SECRET(S, text, DFS_RECIPIENT_BYTES_MAX)
+
+/* See core/meta/admin/webhook.h. is_able: the agent could send now. serial, ledger: its newest list of the problems
+ * that were sent. has_delivered, failure: the outcome of its last attempt, if it has not reported that yet. */
+#define DFS_FIELDS_M_WEBHOOK(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    DFS_BOOL(NUM, S, is_able) DFS_U64(NUM, S, serial) TEXT(S, ledger, DFS_WEBHOOK_LEDGER_BYTES_MAX) \
+    DFS_BOOL(NUM, S, has_delivered) TEXT(S, failure, DFS_WORDS_BYTES_MAX)
+
+/* edition: changes whenever the URL is set. has_failed: the last attempt of any agent. ledger: only if it is newer. */
+#define DFS_FIELDS_M_WEBHOOK_DONE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
+    SECRET(S, url, DFS_WEBHOOK_BYTES_MAX) DFS_U64(NUM, S, edition) DFS_BOOL(NUM, S, is_sender) \
+    DFS_BOOL(NUM, S, has_failed) DFS_U64(NUM, S, serial) TEXT(S, ledger, DFS_WEBHOOK_LEDGER_BYTES_MAX)
 
 /* enable: DFS_FEATURE_..., which cannot be disabled again; 0 changes nothing. REFUSED: it cannot begin yet. */
 #define DFS_FIELDS_M_FEATURES(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \

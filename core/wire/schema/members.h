@@ -22,6 +22,7 @@
  * filesystem: equal for data servers that report the same free space; 0: its space is its own, or that is not known.
  * disk: as filesystem, but also set by a server with a configured capacity.
  * release: see core/wire/release.h. http: see core/meta/targets.h.
+ * path, device: of its disk, for people; empty: not known.
  * Answered by JOINED_2 or by STATUS; of these only SUPERSEDED and DFS_REASON_REMOVED end the data server. */
 #define DFS_FIELDS_M_JOIN_2(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     NUM(S, least, uint16_t, 2, 1, UINT16_MAX) NUM(S, most, uint16_t, 2, 1, UINT16_MAX) DFS_U64(NUM, S, features) \
@@ -29,7 +30,8 @@
     DFS_U64(NUM, S, capacity_bytes) DFS_U64(NUM, S, free_bytes) DFS_U64(NUM, S, journal_seen) \
     DFS_U64(NUM, S, mark_seen) DFS_BOOL(NUM, S, store_lost) DFS_BOOL(NUM, S, accept) DFS_U64(NUM, S, incarnation) \
     TEXT(S, name, DFS_SERVER_NAME_BYTES_MAX) TEXT(S, host, DFS_HOST_NAME_BYTES_MAX) DFS_U64(NUM, S, filesystem) \
-    DFS_U32(NUM, S, release) ADDR(S, http) DFS_BOOL(NUM, S, is_fast) DFS_U64(NUM, S, disk)
+    DFS_U32(NUM, S, release) ADDR(S, http) DFS_BOOL(NUM, S, is_fast) DFS_U64(NUM, S, disk) \
+    TEXT(S, path, DFS_DISK_PATH_BYTES_MAX) TEXT(S, device, DFS_DISK_DEVICE_BYTES_MAX)
 #define DFS_FIELDS_M_JOINED(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_U64(NUM, S, incarnation) \
     DFS_U64(NUM, S, epoch) \

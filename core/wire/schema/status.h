@@ -39,7 +39,9 @@
  * stops: DFS_STOPS_... now. explained: one bit for each check that only repeats that hosts are down.
  * metadata_roles: enum dfs_standby_role, one for each of `metadata`.
  * fetching: one bit for each of `metadata` that must get the leader's metadata before it can take over.
- * acknowledged: the setting acknowledged_checks. */
+ * acknowledged: the setting acknowledged_checks.
+ * subjects: one for each of `checks`; the server that it is about, or empty.
+ * is_counting: the leader is new, so `under`, `one_copy` and `degraded` are incomplete. */
 #define DFS_MACHINES_SHOWN_MAX 128
 #define DFS_RELEASES_MAX 16
 enum dfs_backup_kind { DFS_BACKUP_UNKNOWN, DFS_BACKUP_METADATA, DFS_BACKUP_CLUSTER }; /* of the newest backup */
@@ -67,7 +69,8 @@ enum dfs_backup_kind { DFS_BACKUP_UNKNOWN, DFS_BACKUP_METADATA, DFS_BACKUP_CLUST
     PART(S, trash, trash_state) DFS_U32(NUM, S, services) \
     DFS_U32(NUM, S, scrubbed) DFS_U32(NUM, S, unscrubbed) DFS_U64(NUM, S, overhead_bytes) \
     LIST(S, metadata_roles, number, DFS_METADATA_MAX) \
-    DFS_U32(NUM, S, fetching) DFS_U32(NUM, S, acknowledged)
+    DFS_U32(NUM, S, fetching) DFS_U32(NUM, S, acknowledged) \
+    LIST(S, subjects, note, 48) DFS_BOOL(NUM, S, is_counting)
 #define DFS_FIELDS_M_NODES(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) ID(S, after)
 #define DFS_FIELDS_M_NODES_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_BOOL(NUM, S, more) LIST(S, nodes, node, 256)
@@ -78,7 +81,7 @@ enum dfs_backup_kind { DFS_BACKUP_UNKNOWN, DFS_BACKUP_METADATA, DFS_BACKUP_CLUST
     ID(S, after) DFS_BOOL(NUM, S, with_revoked)
 
 /* releases: one for each server (core/wire/release.h), or none. overheads: the same for that field of CONDITION.
- * flags: the same for DFS_SERVER_... */
+ * flags: the same for DFS_SERVER_... hosts, paths, devices: the same for where its disk is. */
 #define DFS_SERVER_DISK_FAILED 1u
 #define DFS_SERVER_REVOKED 2u
 #define DFS_SERVER_FAST 4u
@@ -87,7 +90,8 @@ enum dfs_backup_kind { DFS_BACKUP_UNKNOWN, DFS_BACKUP_METADATA, DFS_BACKUP_CLUST
 #define DFS_FIELDS_M_NODES_2_PAGE(S, NUM, ID, ADDR, FIXED, KEY, TEXT, SECRET, PART, LIST) \
     DFS_BOOL(NUM, S, more) LIST(S, servers, server, DFS_SERVERS_PAGE_MAX) \
     LIST(S, releases, number, DFS_SERVERS_PAGE_MAX) LIST(S, overheads, number, DFS_SERVERS_PAGE_MAX) \
-    LIST(S, flags, number, DFS_SERVERS_PAGE_MAX)
+    LIST(S, flags, number, DFS_SERVERS_PAGE_MAX) LIST(S, hosts, note, DFS_SERVERS_PAGE_MAX) \
+    LIST(S, paths, note, DFS_SERVERS_PAGE_MAX) LIST(S, devices, note, DFS_SERVERS_PAGE_MAX)
 
 /* Asks what the cluster would be without these data servers. Metadata goes through all blocks, from number `next` on; 0
  * begins. Needs mode 'a' on the whole cluster.

@@ -291,7 +291,8 @@ static void add_server(struct sim_digests *digests, const struct dfs_meta *meta)
 
         ITEM(server, i, 0, NUMBER(number, at->index), VALUE(name, text(at->name)), NUMBER(forgotten, at->forgotten),
              NUMBER(revoked, at->revoked), VALUE(gone, text(at->gone)), NUMBER(gone_ms, at->gone_ms),
-             VALUE(http, address(&at->http)), VALUE(host, text(at->host)), NUMBER(replaced_s, at->replaced_s));
+             VALUE(http, address(&at->http)), VALUE(host, text(at->host)), NUMBER(replaced_s, at->replaced_s),
+             VALUE(path, text(at->path)), VALUE(device, text(at->device)));
     }
 }
 
@@ -318,7 +319,8 @@ static void add_settings(struct sim_digests *digests, const struct dfs_meta *met
         if (meta->settings->at[i].is_set)
             values = (struct value){sim_mix(values.hash + i, meta->settings->at[i].value), values.kinds | 1u << i % 32};
     }
-    ITEM(settings, 0, 0, VALUE(values, values), VALUE(backup_recipient, text(meta->settings->backup_recipient)));
+    ITEM(settings, 0, 0, VALUE(values, values), VALUE(backup_recipient, text(meta->settings->backup_recipient)),
+         VALUE(webhook, text(meta->settings->webhook.url)), NUMBER(webhook_edition, meta->settings->webhook.edition));
 }
 
 static void add_hosts(struct sim_digests *digests, const struct dfs_meta *meta)
