@@ -1,13 +1,16 @@
 /* dfs-data: a data server. */
 #include "apps/common/daemon/daemon.h"
+#include "apps/common/os/device.h"
 #include "apps/common/os/file.h"
 #include "apps/common/owned.h"
 #include "apps/common/release.h"
 #include "core/base/hash.h"
+#include "core/data/store/marker.h"
 #include "core/setup/setup.h"
 
 #include <commit.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/stat.h>
 
 /* Equal for all directories on one mounted file system, also from different containers; 0: not known. A device number
@@ -37,6 +40,17 @@ static bool is_on_system_disk(const struct dfs_daemon_config *config)
     return stat(directory, &identity) == 0 && stat(config->data_dir, &store) == 0 && identity.st_dev == store.st_dev;
 }
 
+/* Without a store, the directory may be an empty mount point, whose device is that of the system. */
+static void describe_disk(const struct dfs_daemon_start *start, struct dfs_data_config *config)
+{
+    const char *directory = start->config->data_dir;
+    DFS_OWNED char *marker = dfs_path_join(directory, DATA_MARKER_NAME);
+
+    dfs_quote_into(config->path, sizeof config->path, directory, strlen(directory));
+    if (start->fresh_store || dfs_file_exists(marker))
+        dfs_device_of(directory, config->device, sizeof config->device);
+}
+
 static void *make(const struct dfs_daemon_start *start, const struct dfs_env *env)
 {
     struct dfs_data_config config = {.cluster = start->config->cluster,
@@ -58,6 +72,7 @@ static void *make(const struct dfs_daemon_start *start, const struct dfs_env *en
     (void)snprintf(config.zone, sizeof config.zone, "%s", start->config->zone);
     config.is_fast = start->config->fast;
     config.is_on_system_disk = is_on_system_disk(start->config);
+    describe_disk(start, &config);
     (void)snprintf(config.host, sizeof config.host, "%s", start->config->host);
     (void)snprintf(config.issuer, sizeof config.issuer, "%s", start->config->issuer);
     return dfs_data_new(&config, env);

@@ -1,30 +1,37 @@
 # Alert rules for a Prometheus server that scrapes /metrics of all dfs daemons.
-# `dfs status` reports the same checks, with the affected server and a remedy.
+# `dfs status` reports the same checks, with a remedy. The label subject names the affected server, disk or host.
 # /targets sets the label dfs_cluster, which keeps clusters apart. Targets without it count as one cluster.
 groups:
   - name: dfs
     rules:
       - alert: DfsFilesInDanger
+        # This and the next one begin with the failed servers, which are the likely cause.
         expr: >-
           dfs_meta_check{name=~"LOST_BLOCKS|UNREADABLE_BLOCKS|LOST_SECRET|ONE_COPY|OTHER_JOURNAL|METADATA_FILES_GONE"} > 0
         for: 1m
         labels: {severity: critical}
-        annotations: {summary: "dfs: {{ $labels.name }}; run dfs status for the remedy"}
+        annotations:
+          summary: >-
+            dfs: {{ range printf "dfs_meta_problem{instance='%s',subject!=''}" $labels.instance | query }}
+            {{- .Labels.subject }}: {{ .Labels.name }}; {{ end }}{{ $labels.name }}; run dfs status for the remedy
       - alert: DfsStoresNothing
         expr: dfs_meta_check{name=~"NO_SERVERS|FEW_SERVERS|CLUSTER_FULL|METADATA_DISK_FULL|ETCD_FULL"} > 0
         for: 1m
         labels: {severity: critical}
-        annotations: {summary: "dfs: {{ $labels.name }}: files cannot be stored; run dfs status for the remedy"}
+        annotations:
+          summary: >-
+            dfs: {{ range printf "dfs_meta_problem{instance='%s',subject!=''}" $labels.instance | query }}
+            {{- .Labels.subject }}: {{ .Labels.name }}; {{ end }}{{ $labels.name }}: files cannot be stored; run dfs status for the remedy
       - alert: DfsLoginsFail
         expr: dfs_meta_check{name="AUTH_AWAY"} > 0
         for: 1m
         labels: {severity: critical}
         annotations: {summary: "dfs: no auth server works, so logins fail; run dfs status on a control host for the remedy"}
       - alert: DfsServiceFailed
-        expr: dfs_meta_check{name="SERVICE_FAILED"} > 0 unless dfs_meta_check == dfs_meta_check_host_down
+        expr: dfs_meta_problem{name="SERVICE_FAILED"} > 0
         for: 2m
         labels: {severity: warning}
-        annotations: {summary: "dfs: a backup, mirror or gateway has failed or is overdue; run dfs status"}
+        annotations: {summary: "dfs: {{ $labels.subject }} has failed or is overdue; run dfs status"}
       - alert: DfsS3IsDown
         expr: >-
           sum by (dfs_cluster) (dfs_meta_services{kind="gateway",state=~"failed|overdue"}) > 0
@@ -49,18 +56,19 @@ groups:
         annotations: {summary: "dfs: the S3 gateway {{ $labels.instance }} cannot apply a bucket's policy or rules; check its log"}
       - alert: DfsHostIsDown
         # The other warnings leave out what only follows from this.
-        expr: dfs_meta_hosts_down > 0
+        expr: dfs_meta_problem{name="HOST_DOWN"} > 0
         for: 5m
         labels: {severity: warning}
-        annotations: {summary: "dfs: hosts that are down: {{ $value }}; dfs status names them"}
+        annotations: {summary: "dfs: the host {{ $labels.subject }} is down or cut off; run dfs status for the remedy"}
       - alert: DfsNeedsAttention
         expr: >-
-          dfs_meta_check{name!~"LOST_BLOCKS|UNREADABLE_BLOCKS|LOST_SECRET|ONE_COPY|OTHER_JOURNAL|METADATA_FILES_GONE",
-          name!~"NO_SERVERS|FEW_SERVERS|CLUSTER_FULL|METADATA_DISK_FULL|ETCD_FULL|AUTH_AWAY|SERVICE_FAILED|STARTING"}
-          > 0 unless dfs_meta_check == dfs_meta_check_host_down
+          dfs_meta_problem{name!~"LOST_BLOCKS|UNREADABLE_BLOCKS|LOST_SECRET|ONE_COPY|OTHER_JOURNAL|METADATA_FILES_GONE",
+          name!~"NO_SERVERS|FEW_SERVERS|CLUSTER_FULL|METADATA_DISK_FULL|ETCD_FULL|AUTH_AWAY|SERVICE_FAILED|STARTING",
+          name!="HOST_DOWN"} > 0
         for: 15m
         labels: {severity: warning}
-        annotations: {summary: "dfs: {{ $labels.name }}; run dfs status for the remedy"}
+        annotations:
+          summary: "dfs: {{ with $labels.subject }}{{ . }}: {{ end }}{{ $labels.name }}; run dfs status for the remedy"
       - alert: DfsMetadataIsAway
         # A Prometheus that starts during the outage finds no targets, and knows the cluster only from stored samples.
         expr: >-

@@ -110,7 +110,8 @@ static json_t *statuses(void)
 /* A remedy depends on the server's state. This is the one for a control host whose data servers have all joined. */
 static const char *control_remedy(enum meta_check_name check)
 {
-    static struct meta_nodes nodes = {.count = 1, .warm = true};
+    static struct meta_node node;
+    static struct meta_nodes nodes = {.count = 1, .warm = true, .by_index = {&node}};
     static struct meta_servers servers = {.count = 1};
     static struct meta_following following;
     static struct meta_hosts hosts = {.record = {.hosts = hosts.at, .hosts_count = 1}};

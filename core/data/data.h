@@ -23,10 +23,12 @@ struct dfs_data_config {
     struct dfs_others others;                 /* further metadata servers */
     struct dfs_cluster_map map;               /* as the host has stored it */
     char zone[DFS_ZONE_BYTES_MAX + 1];
-    char host[DFS_HOST_NAME_BYTES_MAX + 1]; /* "": metadata uses the IP address of `addr` */
-    uint64_t filesystem;                    /* equal for data servers on one file system; 0: not known */
-    bool is_fast;                           /* its disk belongs to the storage class fast */
-    bool is_on_system_disk;                 /* its store would be lost with the host's configuration */
+    char host[DFS_HOST_NAME_BYTES_MAX + 1];     /* "": metadata uses the IP address of `addr` */
+    uint64_t filesystem;                        /* equal for data servers on one file system; 0: not known */
+    bool is_fast;                               /* its disk belongs to the storage class fast */
+    bool is_on_system_disk;                     /* its store would be lost with the host's configuration */
+    char path[DFS_DISK_PATH_BYTES_MAX + 1];     /* of its directory, for people; "": not known */
+    char device[DFS_DISK_DEVICE_BYTES_MAX + 1]; /* likewise */
     char issuer[64];
     uint64_t capacity_bytes; /* 0: what the disk says */
     uint32_t reserve_ppb;

@@ -26,6 +26,7 @@
 #include "core/meta/copies/labels.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #define ANSWER_HELP "Time that responses waited for the journal to be written, in ms."
 
@@ -55,20 +56,71 @@ static uint32_t count_slow(const struct dfs_meta *meta)
     return count;
 }
 
+/* One series of dfs_meta_problem. */
+struct problem {
+    const char *name;
+    char subject[DFS_WORDS_BYTES_MAX];
+    uint64_t count;
+};
+
+/* Beyond so many, problems lose their subjects, so that a large failure cannot flood the monitoring. */
+#define SUBJECTS_MAX META_CHECKS_SHOWN_MAX
+#define PROBLEMS_MAX (SUBJECTS_MAX + META_CHECK_COUNT + 1)
+
 struct findings {
     const struct dfs_meta *meta;
     struct meta_machines machines;
     uint64_t all[META_CHECK_COUNT];
     uint64_t explained[META_CHECK_COUNT];
+    struct problem problems[PROBLEMS_MAX];
+    uint32_t problems_count;
 };
 
-static void count_check(void *ctx, enum meta_check_name check, const struct dfs_id *node, const char *words)
+static void count_problem(struct findings *found, const char *name, const char *subject)
+{
+    struct problem *problem = found->problems;
+    const struct problem *end = found->problems + found->problems_count;
+
+    if (found->problems_count >= SUBJECTS_MAX)
+        subject = "";
+    while (problem < end && (strcmp(problem->name, name) != 0 || strcmp(problem->subject, subject) != 0))
+        problem++;
+    if (problem == end) {
+        DFS_ASSERT(found->problems_count < PROBLEMS_MAX);
+        found->problems_count++;
+        problem->name = name;
+        (void)snprintf(problem->subject, sizeof problem->subject, "%s", subject);
+    }
+    problem->count++;
+}
+
+static void count_check(void *ctx, enum meta_check_name check, const struct dfs_id *node, const char *subject,
+                        const char *words)
 {
     struct findings *found = ctx;
 
     (void)words;
     found->all[check]++;
-    found->explained[check] += meta_host_down_explains(found->meta, &found->machines, check, node);
+    if (meta_host_down_explains(found->meta, &found->machines, check, node))
+        found->explained[check]++;
+    else
+        count_problem(found, meta_check_name(check), subject);
+}
+
+static void emit_problem(const struct problem *problem,
+                         void (*emit)(void *ctx, const char *name, const char *help, uint64_t value), void *ctx)
+{
+    char escaped[2 * sizeof problem->subject] = "";
+    char name[sizeof escaped + 96];
+    size_t count = 0;
+
+    for (const char *at = problem->subject; *at != '\0'; at++) {
+        if (*at == '"' || *at == '\\')
+            escaped[count++] = '\\';
+        escaped[count++] = (char)((unsigned char)*at < ' ' ? '?' : *at);
+    }
+    (void)snprintf(name, sizeof name, "dfs_meta_problem{name=\"%s\",subject=\"%s\"}", problem->name, escaped);
+    emit(ctx, name, "The problems of dfs status, each with the server, disk or host that it is about.", problem->count);
 }
 
 /* What is not known is left out: a 0 would set off alerts. */
@@ -142,9 +194,17 @@ static void emit_checks(const struct dfs_meta *meta,
     if (meta_is_serving(meta))
         meta_machines_init(&found.machines, meta);
     meta_checks(meta, count_check, &found);
-    for (uint32_t i = 0; i < found.machines.count; i++)
-        down += meta_host_is_missed(meta, &found.machines, (uint16_t)i);
+    for (uint32_t i = 0; i < found.machines.count; i++) {
+        if (!meta_host_is_missed(meta, &found.machines, (uint16_t)i))
+            continue;
+        down++;
+        count_problem(&found, "HOST_DOWN", found.machines.at[i].name);
+    }
     meta_machines_close(&found.machines);
+    for (uint32_t i = 0; i < found.problems_count; i++)
+        emit_problem(&found.problems[i], emit, ctx);
+    if (found.problems_count == 0) /* so that the metric exists */
+        emit_problem(&(struct problem){.name = "HOST_DOWN"}, emit, ctx);
     emit(ctx, "dfs_meta_hosts_down", "Hosts on which no server responds.", down);
     for (enum meta_check_name check = 0; check < META_CHECK_COUNT; check++) {
         (void)snprintf(name, sizeof name, "dfs_meta_check{name=\"%s\"}", meta_check_name(check));
@@ -203,11 +263,14 @@ static void emit_cluster(const struct dfs_meta *meta,
     emit(ctx, "dfs_meta_brake", "1 in safe mode, which pauses repair because too many data servers failed at once.",
          meta->safety->safe_mode);
     emit(ctx, "dfs_meta_block_copies", "Block replicas that the metadata server knows of.", meta->map->copies_count);
-    emit(ctx, "dfs_meta_blocks_under", "Under-replicated blocks.", meta->repair->under);
-    emit(ctx, "dfs_meta_blocks_one_copy", "Under-replicated blocks with only one live replica.",
-         meta->repair->one_copy);
-    emit(ctx, "dfs_meta_blocks_degraded", "Blocks with too few replicas on running, fit servers.",
-         meta->repair->census.degraded);
+    if (!meta_is_counting_replicas(meta)) {
+        emit(ctx, "dfs_meta_blocks_under", "Under-replicated blocks; absent while a new leader counts them.",
+             meta->repair->under);
+        emit(ctx, "dfs_meta_blocks_one_copy", "Under-replicated blocks with only one live replica.",
+             meta->repair->one_copy);
+        emit(ctx, "dfs_meta_blocks_degraded", "Blocks with too few replicas on running, fit servers.",
+             meta->repair->census.degraded);
+    }
     emit(ctx, "dfs_meta_coded_blocks", "Blocks that have erasure-coded shards.", meta->map->stripes.count);
     emit(ctx, "dfs_meta_coded_bytes", "Size of the blocks that have erasure-coded shards.", meta->map->striped_bytes);
     emit(ctx, "dfs_meta_conversion_waiting_bytes", "Size of the blocks that are to be converted to or from shards.",

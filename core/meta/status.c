@@ -9,6 +9,7 @@
 #include "core/meta/persist/hosts.h"
 #include "core/meta/admin/checks.h"
 #include "core/meta/admin/health.h"
+#include "core/meta/admin/machines.h"
 #include "core/meta/access/hello.h"
 #include "core/meta/admin/nodes_page.h"
 #include "core/meta/admin/sessions_page.h"
@@ -20,18 +21,26 @@
 
 static void add_servers(const struct dfs_meta *meta, struct dfs_meta_status *status)
 {
+    struct meta_machines machines;
+
     status->servers = dfs_arena_take(&status->arena, meta->nodes->count + 1, sizeof *status->servers);
     DFS_ASSERT(status->servers != NULL);
+    meta_machines_init(&machines, meta);
     for (uint32_t i = 0; i < meta->nodes->count; i++) {
         const struct meta_node *node = meta->nodes->by_index[i];
 
-        if (!node->forgotten)
-            status->servers[status->servers_count++] =
-                (struct dfs_status_server){.server = meta_node_describe(meta, node),
-                                           .overhead_bytes = meta_node_overhead(meta, node),
-                                           .host = node->host,
-                                           .release = node->release};
+        if (node->forgotten)
+            continue;
+        struct dfs_status_server *shown = &status->servers[status->servers_count++];
+
+        *shown = (struct dfs_status_server){.server = meta_node_describe(meta, node),
+                                            .overhead_bytes = meta_node_overhead(meta, node),
+                                            .path = node->path,
+                                            .device = node->device,
+                                            .release = node->release};
+        (void)snprintf(shown->host, sizeof shown->host, "%s", meta_machine_name_of(&machines, node));
     }
+    meta_machines_close(&machines);
 }
 
 static void add_quotas(const struct dfs_meta *meta, bool is_public, struct dfs_meta_status *status)

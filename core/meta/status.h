@@ -16,8 +16,10 @@
 struct dfs_status_server {
     struct dfs_w_server server;
     uint64_t overhead_bytes;
-    const char *host; /* "": its IP address names the host */
-    uint32_t release; /* core/wire/release.h */
+    char host[DFS_SERVER_NAME_BYTES_MAX + 1];
+    const char *path;   /* of its disk; "": not known */
+    const char *device; /* likewise */
+    uint32_t release;   /* core/wire/release.h */
 };
 
 struct dfs_status_quota {

@@ -73,8 +73,9 @@ def replace_dead_host(site: Site) -> None:
 
 
 def replace_disk(site: Site) -> None:
-    """Its server is still running."""
-    token, join = commands("operate.md", "Replace or move a disk")
+    """A container cannot change its volumes, so the disk is emptied instead."""
+    stop, _, _, token, join = commands("operate.md", "Replace or move a disk")
+    site["host2"].run(stop)
     site["host2"].run("rm -r /srv/disk2/*")
     line = site["host3"].run(token).replace("--disk DIR", "--disk /srv/disk2")
     shown = site["host2"].run(join_line(line, join))

@@ -278,11 +278,24 @@ def test_prometheus() -> None:
         expect({rule["health"] for rule in rules} == {"ok"}, f"all rules are evaluated: {rules}")
 
 
+def alerts_name_the_cause() -> dict[str, Any]:
+    disk = "h2-disk2 (disk /srv/disk2 on h2, /dev/sdc)"
+    alerts = (("DfsNeedsAttention", {"name": "SERVER_DISK", "subject": disk, "severity": "warning"}, ""),
+              ("DfsFilesInDanger", {"name": "ONE_COPY", "severity": "critical"}, "ONE_COPY; "))
+    series = (f'dfs_meta_problem{{instance="h1",name="SERVER_DISK",subject="{disk}"}}',
+              'dfs_meta_check{instance="h1",name="ONE_COPY"}')
+    return {"interval": "1m", "input_series": [{"series": each, "values": "1x60"} for each in series],
+            "alert_rule_test": [{"eval_time": "30m", "alertname": name, "exp_alerts": [{
+                "exp_labels": labels | {"instance": "h1"},
+                "exp_annotations": {"summary": f"dfs: {disk}: SERVER_DISK; {effect}run dfs status for the remedy"}}]}
+                for name, labels, effect in alerts]}
+
+
 def test_alert_rules() -> None:
     """Each rule fires for its cause, and for nothing else."""
     need_prometheus()
     healthy = {"dfs_meta_ready": "1x60", 'up{job="dfs"}': "1x60", 'up{job="node"}': "0x60",
-               'dfs_meta_check{name="ONE_COPY"}': "0x60", 'dfs_meta_check{name="STARTING"}': "1x60",
+               'dfs_meta_check{name="ONE_COPY"}': "0x60", 'dfs_meta_problem{name="STARTING"}': "1x60",
                "dfs_auth_alone_seconds": "0x60", "dfs_host_certificate_end_seconds": "9000000x60",
                "dfs_host_disk_failures_total": "3x60"}
     cases: list[tuple[str, dict[str, str]]] = [
@@ -290,9 +303,9 @@ def test_alert_rules() -> None:
         ("DfsFilesInDanger", {'dfs_meta_check{name="ONE_COPY"}': "1x60"}),
         ("DfsStoresNothing", {'dfs_meta_check{name="CLUSTER_FULL"}': "1x60"}),
         ("DfsLoginsFail", {'dfs_meta_check{name="AUTH_AWAY"}': "1x60"}),
-        ("DfsNeedsAttention", {'dfs_meta_check{name="NO_BACKUP"}': "1x60"}),
+        ("DfsNeedsAttention", {'dfs_meta_problem{name="NO_BACKUP"}': "1x60"}),
         ("DfsMetadataIsAway", {"dfs_meta_ready": "0x60"}),
-        ("DfsNeedsAttention", {'dfs_meta_check{name="NO_FAILOVER"}': "1x60"}),
+        ("DfsNeedsAttention", {'dfs_meta_problem{name="NO_FAILOVER"}': "1x60"}),
         ("DfsMetadataIsAway", {"dfs_meta_ready": "1 stale"}),
         ("DfsTargetIsDown", {'up{job="dfs"}': "0x60"}),
         # A healthy cluster hides nothing of another one, with or without the label.
@@ -310,6 +323,7 @@ def test_alert_rules() -> None:
         ("DfsTargetIsDown", {'up{job="other"}': "1 0x60", 'dfs_build_info{job="other"}': "1"}),
         ("DfsFilesInDanger", {'dfs_meta_check{name="UNREADABLE_BLOCKS"}': "1x60"}),
         ("DfsHostIsDown", {"dfs_meta_hosts_down": "1x60", 'up{job="dfs",instance="h2:7412"}': "0x60",
+                           'dfs_meta_problem{name="HOST_DOWN",subject="h2"}': "1x60",
                            'up{job="dfs",instance="h1:7412"}': "1x60",
                            **{f'dfs_meta_check{part}{{name="{name}"}}': "1x60" for part in ("", "_host_down")
                               for name in ("SERVER_GONE", "SERVICE_FAILED")}}),
@@ -317,7 +331,7 @@ def test_alert_rules() -> None:
         ("DfsCertificateEnds", {"dfs_host_certificate_end_seconds": "90000x60"}),
         ("DfsS3CertificateEnds", {"dfs_s3_certificate_end_seconds": "90000x60"}),
         ("DfsFilesInDanger", {'dfs_meta_check{name="LOST_SECRET"}': "1x60"}),
-        ("DfsServiceFailed", {'dfs_meta_check{name="SERVICE_FAILED"}': "1x60"}),
+        ("DfsServiceFailed", {'dfs_meta_problem{name="SERVICE_FAILED"}': "1x60"}),
         ("DfsKeepsRestarting", {"dfs_host_steps_total": " ".join(["1+1x4"] * 7)}),
         ("", {"dfs_host_steps_total": " ".join(["1+1x14"] * 3)}),
         *((alert, {'dfs_meta_services{kind="gateway",state="overdue"}': "1x60",
@@ -334,6 +348,7 @@ def test_alert_rules() -> None:
               "promql_expr_test": [{"expr": 'count by (alertname) (ALERTS{alertstate="firing"})', "eval_time": "30m",
                                     "exp_samples": [{"labels": f'{{alertname="{name}"}}', "value": 1}] * bool(name)}]}
              for name, changes in cases]
+    tests.append(alerts_name_the_cause())
     with tempfile.NamedTemporaryFile("w", suffix=".yml") as file:
         json.dump({"rule_files": [str(ALERTS)], "tests": tests}, file)
         file.flush()

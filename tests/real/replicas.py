@@ -58,6 +58,7 @@ def test_deep_check():
         cluster.good("fsck")
         out = failing(cluster, "fsck", "--deep", "f")
         expect("DAMAGED  f  bytes 0-299999: d1 (BLOCK_CORRUPT)" in out, out)
+        expect("1 with a corrupt replica" in out and "1 damaged" in out, out)
         await_health(cluster)
         cluster.stop("d2")
         out = failing(cluster, "fsck", "--deep")

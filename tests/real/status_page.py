@@ -155,6 +155,7 @@ def test_in_a_browser() -> None:
         cluster.kill("d2")
         wait_for_text(page, "health", "<script>: ")
         wait_for_text(page, "health", "restart the data server")
+        wait_for_text(page, "servers", cluster.json("node", "list")[0]["path"][-20:] + ", ")
         wait_for_text(page, "charts", "Throughput")
         expect(page.ask("document.querySelectorAll('main script, main img').length") == 0, "a name became markup")
         expect(page.ask("document.documentElement.scrollWidth") <= 360, "the page is wider than a phone")

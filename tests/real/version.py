@@ -40,7 +40,7 @@ def test_servers() -> None:
         text = cluster.dfs("status", "--timeout", "2m")[1].decode()
         expect(f"\nversion  {VERSION} on all servers\n" in text, text)
         header, *rows = (line.split()[-2:] for line in cluster.good("node", "list").decode().splitlines())
-        expect(header == ["ADDRESS", "VERSION"] and [version for _, version in rows] == [VERSION] * 2, f"{rows}")
+        expect(header == ["DISK", "VERSION"] and [version for _, version in rows] == [VERSION] * 2, f"{rows}")
 
         # Versions are not journaled, so a new leader knows only those of the servers that have joined it.
         for name in ("d2", "meta"):

@@ -169,6 +169,10 @@ def test_data_hosts_come_and_go() -> None:
         h3.run("rm -r /srv/disk2/*")
         wait_until(lambda: "SERVER_DISK" in problems(h1), 60, "a disk has failed")
         expect("dfs host token --replace" in problems(h1)["SERVER_DISK"]["remedy"], "the remedy is for whole hosts")
+        disk = servers(h1)["h3-disk2"]
+        cause = next(iter(problems(h1).values()))
+        expect((disk["host"], disk["path"]) == ("h3", "/srv/disk2") and disk["device"], f"its place is known: {disk}")
+        expect(cause["text"].endswith(f"(disk /srv/disk2 on h3, {disk['device']})"), f"the cause is first: {cause}")
         expect((hosts(h1)["h3"]["state"], hosts(h1)["h3"]["disks_up"]) == ("degraded", 1), str(hosts(h1)))
         h3.refuses(line, "dfs host token --replace h3-disk2")
         expect("--disk DIR" in h1.run("dfs host token --replace h3"), "the line does not have the disks of h1")

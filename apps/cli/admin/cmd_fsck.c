@@ -3,6 +3,7 @@
 #include "apps/cli/admin/replication.h"
 #include "apps/cli/snapshot/listing.h"
 #include "apps/lib/lib.h"
+#include "core/base/minmax.h"
 #include "core/wire/snapshot.h"
 
 #include <stdio.h>
@@ -290,6 +291,8 @@ static enum dfs_status check_and_report(struct cli_session *session, struct fsck
         status = cli_list_low_files(session, what, fsck->prefix, &fsck->low);
     if (status != DFS_OK)
         return status;
+    /* Repair may have replaced what the deep check found before the blocks were counted. */
+    fsck->corrupt = dfs_max(fsck->corrupt, cli_findings_damaged(&fsck->findings));
     if (as_json)
         cli_print_json(fsck_json(fsck));
     else

@@ -351,10 +351,28 @@ static const char *tolerance_condition(json_t *health)
     return stopped == 1 ? " (if the stopped server returns)" : " (if the stopped servers return)";
 }
 
-static void print_health(json_t *health)
+static void print_redundancy(json_t *health)
 {
     const char *condition = tolerance_condition(health);
     json_t *repair = json_object_get(health, "repair");
+
+    if (json_is_null(json_object_get(health, "under"))) {
+        (void)printf("blocks   the leader has just started, and has not counted their replicas yet\n");
+        return;
+    }
+    (void)printf("blocks   %llu under-replicated, %llu of them with one replica; server failures tolerated: %llu "
+                 "without data loss%s\n",
+                 number_of(health, "under"), number_of(health, "one_copy"), number_of(health, "losses_survivable"),
+                 condition);
+    if (number_of(health, "degraded") > number_of(health, "under"))
+        (void)printf("         %llu have replicas that are unavailable now\n", number_of(health, "degraded"));
+    (void)printf("repair   %llu queued, %llu running\n", number_of(repair, "queued"), number_of(repair, "running"));
+    if (json_object_get(health, "domains") != NULL)
+        print_domains(json_object_get(health, "domains"), condition);
+}
+
+static void print_health(json_t *health)
+{
     json_t *checks = json_object_get(health, "checks");
     json_t *hosts = json_object_get(health, "control_hosts");
     const char *state;
@@ -366,16 +384,8 @@ static void print_health(json_t *health)
     (void)printf("nodes   ");
     json_object_foreach(json_object_get(health, "nodes"), state, count) if (json_integer_value(count) > 0)(void)
         printf(" %lld %s", (long long)json_integer_value(count), state);
-    (void)printf("\n"
-                 "blocks   %llu under-replicated, %llu of them with one replica; server failures tolerated: %llu "
-                 "without data loss%s\n",
-                 number_of(health, "under"), number_of(health, "one_copy"), number_of(health, "losses_survivable"),
-                 condition);
-    if (number_of(health, "degraded") > number_of(health, "under"))
-        (void)printf("         %llu have replicas that are unavailable now\n", number_of(health, "degraded"));
-    (void)printf("repair   %llu queued, %llu running\n", number_of(repair, "queued"), number_of(repair, "running"));
-    if (json_object_get(health, "domains") != NULL)
-        print_domains(json_object_get(health, "domains"), condition);
+    (void)printf("\n");
+    print_redundancy(health);
     print_control_hosts(hosts);
     if (lacks_failover(health))
         (void)printf("control  1 host, so there is no failover; add two with dfs host token --control\n");

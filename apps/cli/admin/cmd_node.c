@@ -16,16 +16,32 @@
 
 /* dfs node list ---------------------------------------------------------------------------------------------------- */
 
-/* The remarks follow the address, and the version follows them, because scripts count fields from the left. */
-static void print_address_and_version(const struct cli_server *server)
+/* "host2:/srv/disk2 (/dev/sdc)". The caller frees it. */
+static char *disk_of(const struct cli_server *server)
+{
+    struct dfs_conf_text disk = {};
+
+    dfs_conf_text_add(&disk, "%s", server->host[0] != '\0' ? server->host : "-");
+    if (server->path[0] != '\0')
+        dfs_conf_text_add(&disk, ":%s", server->path);
+    if (server->device[0] != '\0')
+        dfs_conf_text_add(&disk, " (%s)", server->device);
+    return dfs_conf_text_take(&disk);
+}
+
+/* The remarks follow the address, and the version comes last, because scripts count fields from either end. */
+static void print_place_and_version(const struct cli_server *server)
 {
     const struct dfs_w_server *record = server->record;
     struct dfs_conf_text address = {};
+    DFS_OWNED char *disk = disk_of(server);
     char version[DFS_RELEASE_TEXT_BYTES];
     char why[DFS_WORDS_BYTES_MAX];
 
     dfs_quote_into(why, sizeof why, record->gone.at, record->gone.count);
     dfs_conf_text_add(&address, "%s", server->address);
+    if ((server->flags & DFS_SERVER_DISK_FAILED) != 0)
+        dfs_conf_text_add(&address, " disk-failed");
     if ((server->flags & DFS_SERVER_FAST) != 0)
         dfs_conf_text_add(&address, " fast-disk");
     if (record->fenced != 0)
@@ -34,7 +50,7 @@ static void print_address_and_version(const struct cli_server *server)
         dfs_conf_text_add(&address, " slow");
     if (why[0] != '\0')
         dfs_conf_text_add(&address, "  %s", why);
-    (void)printf("%-21s  %s\n", address.bytes, dfs_release_text(server->release, version));
+    (void)printf("%-21s  %-32s  %s\n", address.bytes, disk, dfs_release_text(server->release, version));
     dfs_conf_text_close(&address);
 }
 
@@ -56,7 +72,7 @@ static void print_server(const struct cli_servers *servers, const struct cli_ser
                  dfs_quote_text(record->zone.at).text, cli_size(own, sizes[0]), others,
                  cli_size(record->free_bytes, sizes[1]), cli_size(capacity, sizes[2]),
                  (unsigned long long)record->blocks, heartbeat);
-    print_address_and_version(server);
+    print_place_and_version(server);
 }
 
 static int by_name(const void *a, const void *b)
@@ -83,8 +99,8 @@ static enum dfs_status list(struct cli *cli)
     }
     if (servers.count > 0)
         qsort(servers.at, servers.count, sizeof *servers.at, by_name);
-    (void)printf("%-22s  %-11s  %-10s  %10s  %10s  %10s  %10s  %8s  %10s  %-21s  %s\n", "NAME", "STATE", "ZONE",
-                 "DFS USES", "OTHERS USE", "FREE", "CAPACITY", "BLOCKS", "HEARTBEAT", "ADDRESS", "VERSION");
+    (void)printf("%-22s  %-11s  %-10s  %10s  %10s  %10s  %10s  %8s  %10s  %-21s  %-32s  %s\n", "NAME", "STATE", "ZONE",
+                 "DFS USES", "OTHERS USE", "FREE", "CAPACITY", "BLOCKS", "HEARTBEAT", "ADDRESS", "DISK", "VERSION");
     for (size_t i = 0; i < servers.count; i++)
         print_server(&servers, &servers.at[i]);
     return DFS_OK;

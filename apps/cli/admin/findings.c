@@ -10,15 +10,29 @@ struct reading {
     struct cli_findings *findings;
 };
 
+static bool is_damaged(const struct dfs_w_finding *finding)
+{
+    for (uint32_t i = 0; i < finding->holders_count; i++) {
+        if (finding->holders[i].status == DFS_BLOCK_CORRUPT || finding->holders[i].status == DFS_BLOCK_MISSING)
+            return true;
+    }
+    return false;
+}
+
 static const char *kind_of(const struct dfs_w_finding *finding)
 {
     if (finding->is_disputed != 0)
         return CLI_REPLICAS_DIFFER;
-    for (uint32_t i = 0; i < finding->holders_count; i++) {
-        if (finding->holders[i].status == DFS_BLOCK_CORRUPT || finding->holders[i].status == DFS_BLOCK_MISSING)
-            return "DAMAGED";
-    }
-    return "UNVERIFIED";
+    return is_damaged(finding) ? "DAMAGED" : "UNVERIFIED";
+}
+
+uint64_t cli_findings_damaged(const struct cli_findings *findings)
+{
+    uint64_t count = 0;
+
+    for (size_t i = 0; i < findings->count; i++)
+        count += is_damaged(findings->at[i]);
+    return count;
 }
 
 static json_t *finding_json(const struct dfs_w_finding *finding)

@@ -12,6 +12,9 @@
 
 CLI_RECORDS(cli_findings, finding);
 
+/* Counts the blocks with a damaged replica. */
+uint64_t cli_findings_damaged(const struct cli_findings *findings);
+
 /* findings.c: replaces the contents of `findings` with all pages of the request. A failure is as in remote.h. */
 enum dfs_status cli_findings_read(struct cli_session *session, struct dfs_m_findings request,
                                   struct cli_findings *findings);

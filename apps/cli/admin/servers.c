@@ -42,6 +42,12 @@ void cli_servers_close(struct cli_servers *servers)
     *servers = (struct cli_servers){};
 }
 
+static void keep_note(char *room, size_t bytes, const struct dfs_w_note *notes, uint32_t count, uint32_t i)
+{
+    if (i < count && notes[i].words.count > 0)
+        dfs_quote_into(room, bytes, notes[i].words.at, notes[i].words.count);
+}
+
 static void add_from_page(struct cli_servers *servers, const struct dfs_profile *profile,
                           const struct dfs_m_nodes_2_page *page, uint32_t i)
 {
@@ -56,6 +62,9 @@ static void add_from_page(struct cli_servers *servers, const struct dfs_profile 
     struct cli_server *server = cli_servers_add(servers, &record);
 
     server->release = dfs_release_at(page->releases, page->releases_count, i);
+    keep_note(server->host, sizeof server->host, page->hosts, page->hosts_count, i);
+    keep_note(server->path, sizeof server->path, page->paths, page->paths_count, i);
+    keep_note(server->device, sizeof server->device, page->devices, page->devices_count, i);
     server->has_overhead = i < page->overheads_count;
     server->has_flags = i < page->flags_count;
     if (server->has_overhead)
@@ -113,6 +122,8 @@ static json_t *server_json(const struct cli_server *server)
         cli_json_text(&record->gone), "gone_ms", cli_json_number(record->gone_ms), "version",
         dfs_version_json(server->release));
 
+    (void)json_object_update_new(
+        json, json_pack("{s:s, s:s, s:s}", "host", server->host, "path", server->path, "device", server->device));
     if (server->has_overhead)
         (void)json_object_set_new(json, "overhead_bytes", cli_json_number(server->overhead_bytes));
     if (server->has_flags) {

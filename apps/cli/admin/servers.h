@@ -14,6 +14,9 @@ struct cli_server {
     struct dfs_w_server *record; /* a server without a name has that of the profile, or the first digits of its id */
     char id[DFS_ID_TEXT_BYTES];
     char address[DFS_ADDRESS_TEXT_BYTES];
+    char host[DFS_QUOTED_BYTES]; /* these three are printable; "": not known */
+    char path[DFS_WORDS_BYTES_MAX];
+    char device[DFS_QUOTED_BYTES];
     uint32_t release;
     uint32_t flags; /* DFS_SERVER_... */
     uint64_t overhead_bytes;

@@ -79,23 +79,25 @@ static void add_sentence(json_t *next, const struct dfs_m_health_done *done, uns
     json_decref(names);
 }
 
-static json_t *next_json(const struct dfs_m_health_done *done)
+/* Returns whether the sentences are warnings. */
+static bool add_next(json_t *next, const struct dfs_m_health_done *done)
 {
-    json_t *next = json_array();
     bool are_stoppable = true;
 
     add_sentence(next, done, DFS_STOPS_METADATA, "the whole cluster stops");
     add_sentence(next, done, DFS_STOPS_READS, "files become unreadable");
     add_sentence(next, done, DFS_STOPS_WRITES, "writes stop");
     add_sentence(next, done, DFS_STOPS_LOGINS, "logins stop");
+    if (json_array_size(next) > 0)
+        return true;
     for (uint32_t i = 0; i < done->machines_count; i++)
         are_stoppable &= done->machines[i].is_stoppable != 0 || done->machines[i].is_down != 0;
-    if (json_array_size(next) == 0 && done->stops == 0)
+    if (done->stops == 0)
         (void)json_array_append_new(
             next,
             json_string(are_stoppable ? "reads, writes and logins continue if any one host fails"
                                       : "not every host can be rebooted now; see dfs node safe-to-stop --host NAME"));
-    return next;
+    return false;
 }
 
 json_t *dfs_hosts_json(const struct dfs_m_health_done *done)
@@ -105,6 +107,8 @@ json_t *dfs_hosts_json(const struct dfs_m_health_done *done)
     json_t *hosts = json_array();
     json_t *stoppable = json_array();
     json_t *down = json_array();
+    json_t *next = json_array();
+    const bool is_at_risk = add_next(next, done);
 
     for (const struct dfs_w_machine *host = done->machines; host < done->machines + done->machines_count; host++) {
         (void)json_array_append_new(
@@ -112,9 +116,9 @@ json_t *dfs_hosts_json(const struct dfs_m_health_done *done)
         if (host->is_stoppable != 0 || host->is_down != 0)
             insert_sorted(host->is_down != 0 ? down : stoppable, host);
     }
-    return json_pack("{s:o, s:I, s:o, s:o, s:o, s:I, s:I}", "hosts", hosts, "hosts_total",
-                     (json_int_t)done->machines_total, "hosts_stoppable", stoppable, "hosts_down", down, "next",
-                     next_json(done), "degraded", (json_int_t)done->degraded, "unreadable",
+    return json_pack("{s:o, s:I, s:o, s:o, s:o, s:b, s:I, s:I}", "hosts", hosts, "hosts_total",
+                     (json_int_t)done->machines_total, "hosts_stoppable", stoppable, "hosts_down", down, "next", next,
+                     "next_is_warning", is_at_risk, "degraded", (json_int_t)done->degraded, "unreadable",
                      (json_int_t)done->unreadable);
 }
 
@@ -123,6 +127,9 @@ static const char *host_remedy(json_t *failed)
     for (size_t i = 0; i < json_array_size(failed); i++) {
         const char *name = json_string_value(json_object_get(json_array_get(failed, i), "name"));
 
+        if (name != NULL && strcmp(name, "OTHER_JOURNAL") == 0)
+            return "start the host and its servers, or check its network. If it is permanently lost, resolve "
+                   "OTHER_JOURNAL first: no host can be removed while changes are blocked";
         if (name != NULL && (strcmp(name, "LOST_BLOCKS") == 0 || strcmp(name, "UNREADABLE_BLOCKS") == 0 ||
                              strcmp(name, "NO_SERVERS") == 0))
             return "start the host and its servers, or check its network. Its disks may hold the last replicas of "

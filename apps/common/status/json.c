@@ -15,6 +15,11 @@ static const char critical_checks[] =
     "LOST_BLOCKS|UNREADABLE_BLOCKS|ONE_COPY|OTHER_JOURNAL|METADATA_FILES_GONE|NO_SERVERS|FEW_SERVERS|"
     "CLUSTER_FULL|METADATA_DISK_FULL|ETCD_FULL|ETCD_LOST_DATA|JOURNAL_AWAY|JOURNAL_STALLED|JOURNAL_ONE_COPY";
 
+/* Something has broken, and other checks may only follow from that. These are listed first. */
+static const char cause_checks[] =
+    "SERVER_DISK|SERVER_GONE|SERVER_HUNG|SERVER_READ_ERRORS|SERVER_UNREACHABLE|UDP_BLOCKED|DUPLICATE_SERVER|"
+    "METADATA_DISK_FULL|METADATA_DISK_FAILING|STANDBY_DISK_FULL|STANDBY_GONE|OTHER_JOURNAL|ETCD_FULL|ETCD_LOST_DATA";
+
 /* Nothing has failed yet, so these are listed last. */
 static const char advisory_checks[] =
     "CLUSTER_NEARLY_FULL|SERVER_NEARLY_FULL|METADATA_DISK_NEARLY_FULL|ETCD_NEARLY_FULL|"
@@ -45,6 +50,34 @@ json_t *dfs_json_text(const struct dfs_text *text)
     return json_string(quoted);
 }
 
+enum rank { RANK_CAUSE, RANK_CRITICAL, RANK_OTHER, RANK_ADVISORY };
+
+static enum rank rank_of(const json_t *check)
+{
+    const char *name = json_string_value(json_object_get(check, "name"));
+
+    if (dfs_words_find(cause_checks, name) >= 0)
+        return RANK_CAUSE;
+    if (dfs_words_find(critical_checks, name) >= 0)
+        return RANK_CRITICAL;
+    return dfs_words_find(advisory_checks, name) >= 0 ? RANK_ADVISORY : RANK_OTHER;
+}
+
+static void insert_by_rank(json_t *checks, json_t *take_check)
+{
+    size_t at = json_array_size(checks);
+
+    while (at > 0 && rank_of(json_array_get(checks, at - 1)) > rank_of(take_check))
+        at--;
+    (void)json_array_insert_new(checks, at, take_check);
+}
+
+/* A zero would pass for an answer. */
+static json_t *replica_count_json(const struct dfs_m_health_done *done, uint64_t count)
+{
+    return done->is_counting != 0 ? json_null() : dfs_json_number(count);
+}
+
 /* Facts that only the newer answer, HEALTH_2, contains. */
 static void add_notes(json_t *health, const struct dfs_m_health_done *done)
 {
@@ -66,7 +99,6 @@ static void add_notes(json_t *health, const struct dfs_m_health_done *done)
                                         dfs_json_number(done->snapshot_ms), "retained_bytes",
                                         dfs_json_number(done->retained_bytes)));
     json_t *checks = json_array();
-    size_t failures = 0;
 
     for (uint32_t i = 0; i < done->checks_count; i++) {
         const struct dfs_w_check *check = &done->checks[i];
@@ -80,7 +112,9 @@ static void add_notes(json_t *health, const struct dfs_m_health_done *done)
             (void)json_object_set_new(one, "host_down", json_true());
         if (!dfs_id_is_zero(&check->node))
             (void)json_object_set_new(one, "node", dfs_json_id(&check->node));
-        (void)json_array_insert_new(checks, dfs_words_find(advisory_checks, name) >= 0 ? i : failures++, one);
+        if (i < done->subjects_count && done->subjects[i].words.count > 0)
+            (void)json_object_set_new(one, "subject", dfs_json_text(&done->subjects[i].words));
+        insert_by_rank(checks, one);
     }
     /* The server's summary knows only blocks and data servers. */
     if (done->checks_count > 0 && strcmp(json_string_value(json_object_get(health, "health")), "well") == 0)
@@ -209,10 +243,11 @@ json_t *dfs_health_json(const struct dfs_m_health_done *done)
                                   dfs_json_number(done->nodes[i].value));
     json_t *health = json_pack(
         "{s:o, s:o, s:o, s:o, s:o, s:{s:o, s:o, s:o}, s:o, s:o}", "health", dfs_json_text(&done->health), "nodes",
-        nodes, "under", dfs_json_number(done->under), "one_copy", dfs_json_number(done->one_copy), "losses_survivable",
-        dfs_json_number(done->losses_survivable), "repair", "queued", dfs_json_number(done->repair_queued), "running",
-        dfs_json_number(done->repair_running), "bytes_per_s", dfs_json_number(done->repair_bytes_per_s),
-        "scrub_oldest_ms", dfs_json_number(done->scrub_oldest_ms), "epoch", dfs_json_number(done->epoch));
+        nodes, "under", replica_count_json(done, done->under), "one_copy", replica_count_json(done, done->one_copy),
+        "losses_survivable", dfs_json_number(done->losses_survivable), "repair", "queued",
+        dfs_json_number(done->repair_queued), "running", dfs_json_number(done->repair_running), "bytes_per_s",
+        dfs_json_number(done->repair_bytes_per_s), "scrub_oldest_ms", dfs_json_number(done->scrub_oldest_ms), "epoch",
+        dfs_json_number(done->epoch));
     (void)json_object_set_new(health, "versions", dfs_versions_json(done));
     add_notes(health, done);
     (void)json_object_set_new(health, "trash", dfs_trash_json(done));

@@ -77,14 +77,11 @@ static json_t *server_json(const struct dfs_status_server *entry)
     char address[DFS_HOST_TEXT_BYTES];
 
     (void)dfs_addr_text(&server->addr, address);
-    const char *port = strrchr(address, ':');
-    json_t *host = entry->host[0] == '\0' && port != NULL ? json_stringn(address, (size_t)(port - address))
-                                                          : string_json(entry->host);
-
-    return json_pack("{s:o, s:o, s:s, s:o, s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "node",
+    return json_pack("{s:o, s:o, s:s, s:o, s:o, s:o, s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "node",
                      dfs_json_id(&server->node), "name", dfs_json_text(&server->name), "state",
-                     dfs_node_state_name(server->state), "zone", dfs_json_text(&server->zone), "host", host, "address",
-                     address, "capacity_bytes", dfs_json_number(server->capacity_bytes), "own_bytes",
+                     dfs_node_state_name(server->state), "zone", dfs_json_text(&server->zone), "host",
+                     string_json(entry->host), "path", string_json(entry->path), "device", string_json(entry->device),
+                     "address", address, "capacity_bytes", dfs_json_number(server->capacity_bytes), "own_bytes",
                      dfs_json_number(server->own_bytes), "free_bytes",
                      dfs_json_number(server->free_bytes == DFS_ROOM_FULL ? 0 : server->free_bytes), "unwritable_bytes",
                      dfs_json_number(unwritable_bytes(server)), "blocks", dfs_json_number(server->blocks), "gone_ms",

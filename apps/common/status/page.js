@@ -5,8 +5,8 @@
 const REFRESH_MS = 3000;
 const TIMEOUT_MS = 8000;
 const TEXTS_SHOWN = 6;
-const COMMAND = new RegExp("(dfs (?:(?:node|host|control|cluster|meta|quota|config|ca) [a-z]+|" +
-  "fsck|explain|rebalance|rm|join)(?: --control| acknowledged_checks)?(?: [A-Z_]+)?)");
+const COMMAND = new RegExp("(dfs (?:(?:node|host|control|cluster|meta|quota|config|ca|trash|snapshot) [a-z]+|" +
+  "fsck|explain|rebalance|rm|join)(?: --[a-z-]+| acknowledged_checks| webhook| / hourly| [A-Z_]+\\b| \\d+[hd])*)");
 const STATE_TONES = {ACTIVE: "good", SUSPECT: "warning", EVICTED: "critical"};
 
 // Formatting
@@ -110,18 +110,18 @@ function health(data) {
   const [tone, title] = verdict(data);
   const {checks = [], problems = [], next = [], notes = [], versions} = data.status;
   const findings = data.agent_findings ?? [];
-  const criticalFirst = [...problems].sort((a, b) => compare(a.severity, b.severity));
   return el(`.card.verdict.${tone}`, el("h1", title), el("p", summary(data)),
     findings.length > 0 && el(".check", badge(data.waiting ? tone : "neutral", "Control agent"),
       el("", findings.map(text => el("p", withCommands(text))))),
-    groups(criticalFirst, "name").map(([name, found]) => el(".check", badge(found[0].severity, name), el("",
+    groups(problems, "name").map(([name, found]) => el(".check", badge(found[0].severity, name), el("",
       found.map(check => check.text).sort(compare).slice(0, TEXTS_SHOWN).map(text => el("p", text)),
       found.length > TEXTS_SHOWN && el("p", `and ${found.length - TEXTS_SHOWN} more`),
       found[0].checks && muted(found[0].checks.join(", ")),
       el("p.remedy", el("b", "Remedy: "), withCommands(found[0].remedy))))),
-    next.length > 0 && el(".check", badge("neutral", "Next failure"), el("", next.map(text => el("p", text)))),
+    next.length > 0 && el(".check", badge(data.status.next_is_warning ? "warning" : "neutral", "Next failure"),
+      el("", next.map(text => el(data.status.next_is_warning ? "p.risk" : "p", text)))),
     notes.filter(note => !checks.some(check => check.text.includes(note)))
-      .map(note => el(".check", badge("neutral", "Note"), el("p", withCommands(note)))),
+      .map(note => el(".check", badge("neutral", "Note"), el("p.note", withCommands(note)))),
     versions?.mixed && mixedVersions(versions));
 }
 
@@ -129,6 +129,9 @@ function figures({status, metrics, now_ms}) {
   const {room, repair, rebalance, domains} = status;
   const left = seconds => seconds ? `about ${duration(seconds)}` : "no estimate";
   const tone = status.checks.find(check => check.name.startsWith("CLUSTER_"))?.severity ?? "s0";
+  const isCounting = status.under === null;
+  const [margin, idle] = isCounting ? ["Counting replicas", "Counting replicas"] :
+    [status.losses_survivable > 0 ? `Survives ${plural(status.losses_survivable, "failure")}` : "No margin", "Idle"];
   return el(".grid",
     card("Capacity", figure(size(room.usable_bytes), "left for files"), diskBar(room, tone),
       pair(key(tone, "Replicas"), `${size(ownBytes(room))} of ${size(room.capacity_bytes)}`),
@@ -140,15 +143,13 @@ function figures({status, metrics, now_ms}) {
         "none"),
       pair("Uploads in progress", count(metrics.dfs_meta_uploads_open)),
       pair("Last backup", status.last_backup_ms ? `${duration((now_ms - status.last_backup_ms) / 1000)} ago` : "none")),
-    card("Data redundancy", figure(status.losses_survivable > 0 ?
-      `Survives ${plural(status.losses_survivable, "failure")}` : "No margin",
-      status.nodes.MAINTENANCE > 0 && "if stopped servers return"),
+    card("Data redundancy", figure(margin, status.nodes.MAINTENANCE > 0 && "if stopped servers return"),
       pair("Hosts safe to stop, one at a time", `${status.hosts_stoppable.length} of ${status.hosts.length}`),
       domains && pair("Host losses without data loss", `${domains.host_losses_survivable} of ${domains.hosts}`),
       domains?.zones > 1 &&
         pair("Zone losses without data loss", `${domains.zone_losses_survivable} of ${domains.zones}`),
-      pair("Blocks down to one replica", count(status.one_copy))),
-    card("Repair", status.under > 0 ? figure(plural(status.under, "block"), "to repair") : figure("Idle"),
+      pair("Blocks down to one replica", isCounting ? "not known yet" : count(status.one_copy))),
+    card("Repair", status.under > 0 ? figure(plural(status.under, "block"), "to repair") : figure(idle),
       status.under > 0 && pair("Time left", left(metrics.dfs_meta_repair_left_seconds)),
       pair("Recent rate", `${size(repair.bytes_per_s)}/s`),
       pair("Rebalance", rebalance.runs ?
@@ -200,10 +201,12 @@ function charts({history}) {
 
 function dataServer(server, checks, now_ms) {
   const check = server.state === "ACTIVE" && checks.find(each => each.node === server.node);
-  const state = check ? check.name.replace("SERVER_", "").replaceAll("_", " ") : server.state;
+  const state = check ?
+    check.name.replace("SERVER_DISK", "DISK_FAILED").replace("SERVER_", "").replaceAll("_", " ") : server.state;
   const hasDisk = server.state !== "EVICTED" && server.capacity_bytes > 0;
   return row([el("b", server.name || server.node.slice(0, 8)), " ", el("small", server.address), version(server)],
     badge(check ? check.severity : STATE_TONES[state] ?? "neutral", state.toLowerCase()),
+    server.path && muted([server.path, server.device].filter(Boolean).join(", ")),
     server.gone_ms > 0 && muted(`Down for ${duration((now_ms - server.gone_ms) / 1000)}`),
     hasDisk && [diskBar(server, check ? check.severity : "s0"),
       pair(muted(`${size(ownBytes(server))}, ${plural(server.blocks, "block")}`),
@@ -217,7 +220,7 @@ function servers({servers: all, status, now_ms}) {
     all.length === 0 && el(".card", muted("None yet. Add one with dfs join.")),
     el(".grid", groups(sorted, "zone").map(([zone, inZone]) => card(zone ? `Zone ${zone}` : "No zone",
       el(".hosts", groups(inZone, "host").map(([host, onHost]) =>
-        el(".host", muted(`Host ${host}`), onHost.map(server => dataServer(server, status.checks, now_ms))))))))];
+        el(".host", el("h4", host), onHost.map(server => dataServer(server, status.checks, now_ms))))))))];
 }
 
 function metadataDisk(disk) {

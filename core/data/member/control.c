@@ -141,6 +141,8 @@ static void send_join(struct data_control *control)
         .release = control->server->config.release,
         .http = control->server->config.http,
         .is_fast = control->server->config.is_fast,
+        .path = dfs_text_of(control->server->config.path),
+        .device = dfs_text_of(control->server->config.device),
     };
 
     control->server->counters.joins++;

@@ -3,13 +3,17 @@
 #define DFS_CORE_META_ADMIN_CHECK_TABLE_H
 
 /* clang-format off */
-/* X(NAME, meaning, remedy). Only the manual shows the meaning. */
+#define META_REMEDY_REPLACE_DISK \
+    "stop the server, mount a new disk in its place, and run the line from dfs host token --replace NAME"
+
+/* X(NAME, meaning, remedy). Only the manual shows the meaning. A check needs a row in tests/real/remedies.py. */
 #define META_CHECK_MAP(X) \
     X(LOST_BLOCKS, \
       "No available server has a replica. Deleting the file clears the check, unless older versions of an edited " \
       "file share the block. Other lost blocks in the trash cause only a note.", \
-      "bring the failed data servers back; dfs fsck lists the affected files, with --snapshots also old ones; " \
-      "delete these files with dfs rm only if those servers are permanently lost") \
+      "bring the failed data servers back; dfs fsck --snapshots lists the affected files. Only if those servers " \
+      "are permanently lost, delete these with dfs rm PATH and dfs trash empty PATH, and their snapshots with dfs " \
+      "snapshot delete DIR NAME") \
     X(UNREADABLE_BLOCKS, \
       "Only stopped or unreachable servers have a replica.", \
       "start the data servers that are stopped, and fix those that are unreachable; dfs fsck lists the affected " \
@@ -36,7 +40,7 @@
     X(REJECTED_REPLICAS, \
       "Clients could not decrypt replicas, possibly of files in the trash.", \
       "wait until dfs replaces the damaged replicas with intact ones; if dfs fsck reports a file as BLOCK_LOST, " \
-      "store it again") \
+      "store it again, and run dfs trash empty PATH") \
     X(REPLICAS_DIFFER, \
       "Replicas of a block have different bytes, although each has the right checksum.", \
       "keep these data servers and their disks; dfs fsck lists the files, and dfs fsck --resolve PATH helps to " \
@@ -56,20 +60,22 @@
       "add a data server or disk, or delete files and empty the trash; dfs df shows its size") \
     X(SERVER_FULL, \
       "A data server has no room for new blocks.", \
-      "free some space on the server's disk, or run dfs rebalance to move blocks to emptier data servers") \
+      "free some space on the server's disk, or run dfs rebalance to move blocks to emptier data servers; if none " \
+      "is emptier, add a disk first") \
     X(SERVER_NEARLY_FULL, \
       "90% of a data server's space or inodes is in use.", \
-      "free some space on the server's disk, or run dfs rebalance to move blocks to emptier data servers") \
+      "free some space on the server's disk, or run dfs rebalance to move blocks to emptier data servers; if none " \
+      "is emptier, add a disk first") \
     X(SERVER_DISK, \
       "A data server is running, but its disk is missing or rejects writes. After a failed sync of its directory," \
       " it rejects writes until it is restarted.", \
       "check that the disk is mounted and writable; see the kernel log and the data server's log; if the disk " \
-      "works again, restart the server; to replace it, run dfs host token --replace NAME") \
+      "works again, restart the server; otherwise " META_REMEDY_REPLACE_DISK) \
     X(SERVER_GONE, \
       "A data server has missed two heartbeats. A cleanly stopped one causes only a note, until its host " \
       "restarts without it.", \
-      "restart the data server; if it is running, check its log; if it is permanently lost, run dfs node forget, " \
-      "or dfs host remove for its whole host") \
+      "restart the data server, and check its log; for a new disk, run the line from dfs host token --replace " \
+      "NAME; to do without the server, run dfs node forget NAME, or dfs host remove NAME for its whole host") \
     X(UDP_BLOCKED, \
       "A data server is connected, but its heartbeats do not arrive.", \
       "allow UDP to the metadata server's port in every firewall between the two hosts") \
@@ -82,7 +88,8 @@
       "network's MTU; meanwhile replicas may be unreadable") \
     X(SERVER_READ_ERRORS, \
       "A disk fails to read many replicas.", \
-      "check the kernel log and the disk's SMART data; if the disk is failing, run dfs node drain and replace it") \
+      "check the kernel log and the disk's SMART data; if the disk is failing, run dfs node drain NAME --wait; " \
+      "then " META_REMEDY_REPLACE_DISK) \
     X(SERVER_HUNG, \
       "A disk operation has taken over 8 s.", \
       "check the kernel log and the disk's controller; if the disk does not recover, stop the data server, so " \
@@ -124,7 +131,7 @@
       "put the newest metadata directory back, or restore a backup with dfs meta restore") \
     X(STANDBY_GONE, \
       "A standby has stopped reporting.", \
-      "restart that metadata server and check its log; if it is permanently lost, run dfs node forget") \
+      "restart that metadata server and check its log; if it is permanently lost, run dfs node forget NAME") \
     X(STANDBY_UNREACHABLE, \
       "A standby is running, but one of its ports cannot be reached.", \
       "open that server's port for TCP and UDP in every firewall, or correct \"advertise\" " \
@@ -134,7 +141,9 @@
       "stop one of the two processes; every server needs its own certificate") \
     X(ETCD_LOST_DATA, \
       "etcd was rolled back, and the server that the check names has newer changes.", \
-      "stop dfs-meta on that host, and run dfs-meta --recover-journal there") \
+      "to keep those changes and discard all later ones, stop dfs-meta everywhere, run dfs-meta --recover-journal " \
+      "--force on that host, move the others' data_dir aside, and start all again; to give them up, move its " \
+      "data_dir aside") \
     X(JOURNAL_AWAY, \
       "etcd has no majority, so files cannot be opened or changed.", \
       "start the etcd members that are down; check their logs and the network between them and the metadata " \
@@ -165,8 +174,8 @@
       "open that port between all control hosts; until then, etcd may lose its majority with a single host") \
     X(JOURNAL_FULL, \
       "The journal is half full.", \
-      "start the metadata servers that are down, or remove them with dfs node forget: old journal entries are " \
-      "deleted only after enough servers have written a metadata checkpoint") \
+      "start the metadata servers that are down, or remove them with dfs node forget NAME: old journal entries " \
+      "are deleted only after enough servers have written a metadata checkpoint") \
     X(ETCD_FULL, \
       "etcd has exceeded its quota. Changes fail, and within a minute reads hang. The fix needs free disk space " \
       "for a copy of etcd's live data.", \
@@ -211,21 +220,25 @@
       "correct the clock that is wrong, and run NTP on all control hosts; logins depend on them") \
     X(QUOTA_NEARLY_FULL, \
       "90% of a quota is in use.", \
-      "delete files and empty the trash, or raise the limit with dfs quota set") \
+      "delete files and empty the trash, or raise the limit with dfs quota set NAME") \
     X(TRASH_EXPIRED_EARLY, \
       "Deleted files were purged early, to free space for writes.", \
-      "add a disk or raise the account's quota, limit the trash of busy directories with dfs quota set --trash, " \
-      "or shorten trash_keep") \
+      "add a disk or raise the account's quota, limit the trash of busy directories with dfs quota set NAME " \
+      "--trash SIZE, or shorten trash_keep; the check clears an hour after the last early expiry") \
     X(BACKUP_INCOMPLETE, \
       "Files of the last backup have left the trash, and could not be restored.", \
-      "take a new backup with dfs cluster backup, or wait for the nightly one") \
+      "take a new backup with dfs cluster backup FILE, or wait for the nightly one") \
     X(SERVICE_FAILED, \
       "A backup or mirror has failed, or has not finished for twice its last --every. Or a gateway cannot serve, " \
       "has an expired HTTPS certificate or has been silent for 20 s, or all gateways of an account are stopped.", \
       "check its log on that host, and run or start it again; if it is no longer used, run dfs node forget NAME") \
+    X(WEBHOOK_FAILED, \
+      "The last message to the webhook was not accepted, or no control agent has asked for 20 s whether to send.", \
+      "start dfs-control on the control hosts, and let them connect to the webhook; if its URL is wrong, run dfs " \
+      "config set webhook URL, or dfs config unset webhook") \
     X(SCHEDULE_FAILED, \
       "A schedule could not take its snapshot.", \
-      "delete snapshots with dfs snapshot delete, or shorten --keep of the directory's schedules") \
+      "delete snapshots with dfs snapshot delete DIR NAME, or shorten --keep of the directory's schedules") \
     X(SNAPSHOT_LIMIT, \
       "A limit on the number of snapshots is reached.", \
       "find old snapshots with dfs snapshot list, and delete them") \

@@ -1,14 +1,18 @@
 #include "core/meta/admin/checks.h"
 
 #include "core/meta/admin/checks_inside.h"
+#include "core/meta/admin/nodes_page.h"
 #include "core/meta/admin/redundancy.h"
 #include "core/meta/admin/replicas.h"
 #include "core/meta/content/backup.h"
 #include "core/meta/failover/discovery.h"
 #include "core/meta/persist/following.h"
 #include "core/meta/persist/hosts.h"
+#include "core/meta/journal/journal.h"
 #include "core/meta/journal/lead.h"
 #include "core/meta/admin/storage.h"
+#include "core/meta/admin/webhook.h"
+#include "core/meta/copies/repair.h"
 #include "core/meta/copies/safety.h"
 
 static const struct {
@@ -86,6 +90,47 @@ static bool may_servers_join(const struct dfs_meta *meta)
            meta->safety->awaits_late || meta_following_refusals(meta) > 0;
 }
 
+static bool has_failed_data_server(const struct dfs_meta *meta)
+{
+    for (uint32_t i = 0; i < meta->nodes->count; i++) {
+        const struct meta_node *node = meta->nodes->by_index[i];
+
+        if (meta_node_is_missed(node) || meta_node_has_failed_disk(node))
+            return true;
+    }
+    return false;
+}
+
+static bool is_about_space(enum meta_check_name check)
+{
+    return check == META_CHECK_CLUSTER_FULL || check == META_CHECK_CLUSTER_NEARLY_FULL ||
+           check == META_CHECK_SERVER_FULL || check == META_CHECK_SERVER_NEARLY_FULL;
+}
+
+/* For the states of the data servers in which the table's remedy would be refused, or miss the cause. NULL: none. */
+static const char *disk_remedy(const struct dfs_meta *meta, enum meta_check_name check)
+{
+    const bool has_no_spare = meta_nodes_present(meta->nodes) <= meta_servers_needed(meta);
+
+    if (is_about_space(check) && has_failed_data_server(meta))
+        return "first bring back or replace the data server or disk that has failed; if space is still short then, "
+               "add a disk, or delete files and empty the trash";
+    if (check == META_CHECK_FEW_SERVERS && has_failed_data_server(meta))
+        return "bring back or replace the data servers or disks that have failed, or add one";
+    if ((check == META_CHECK_SERVER_FULL || check == META_CHECK_SERVER_NEARLY_FULL) && has_no_spare)
+        return "free some space on the server's disk, or add a disk and run dfs rebalance; until then, each data "
+               "server needs room for all blocks";
+    if (check == META_CHECK_SERVER_READ_ERRORS && has_no_spare && meta_nodes_present(meta->nodes) > 1)
+        return "check the kernel log and the disk's SMART data; if the disk is failing, " META_REMEDY_REPLACE_DISK;
+    if (check == META_CHECK_SERVER_GONE && meta->repair->census.unstored > 0)
+        return "restart the data server, and check its log. It may hold the last replicas of files in the trash; to "
+               "give those up, run dfs node forget NAME --yes";
+    if (check == META_CHECK_SERVER_GONE && meta_nodes_reported(meta, DFS_NODE_MAINTENANCE) > 0)
+        return "mount the data server's disk, restart the server, and check its log; for a new disk, run the line "
+               "from dfs host token --replace NAME";
+    return NULL;
+}
+
 const char *meta_check_remedy(const struct dfs_meta *meta, enum meta_check_name check)
 {
     if (check == META_CHECK_NO_FAILOVER && meta->lead != NULL)
@@ -117,14 +162,14 @@ const char *meta_check_remedy(const struct dfs_meta *meta, enum meta_check_name 
     if (check == META_CHECK_FEW_COPIES && meta_nodes_placeable(meta) < meta_servers_needed(meta) &&
         meta->nodes->count - meta->nodes->forgotten > meta_nodes_present(meta->nodes))
         return "start the data servers that are down, or add one; repair then completes these blocks";
-    const bool has_no_spare = meta->nodes->count - meta->nodes->forgotten <= meta->config.replication;
+    if (check == META_CHECK_JOURNAL_FULL && meta->lead != NULL && meta_has_control_hosts(meta) &&
+        meta_journal_is_full(meta->journal))
+        return "start the metadata server that is down. If its host is permanently lost, run dfs node forget ID, with "
+               "the server's ID from dfs status --json; once changes work again, run dfs host remove NAME";
+    const char *for_disks = disk_remedy(meta, check);
 
-    if ((check == META_CHECK_SERVER_FULL || check == META_CHECK_SERVER_NEARLY_FULL) && has_no_spare)
-        return "free some space on the server's disk, or add a disk and run dfs rebalance; until then, each data "
-               "server needs room for all blocks";
-    if (check == META_CHECK_SERVER_READ_ERRORS && has_no_spare && meta_nodes_present(meta->nodes) > 1)
-        return "check the kernel log and the disk's SMART data; if the disk is failing, stop the server, and replace "
-               "the disk with dfs host token --replace NAME";
+    if (for_disks != NULL)
+        return for_disks;
     const bool is_about_backups =
         check == META_CHECK_NO_BACKUP || check == META_CHECK_OLD_BACKUP || check == META_CHECK_BACKUP_HOST_GONE;
 
@@ -154,8 +199,13 @@ const char *meta_check_public_words(enum meta_check_name check, const char *word
 static void run_checks(const struct dfs_meta *meta, bool wants_acknowledged, meta_check_say say_one, void *ctx)
 {
     uint32_t labels = 0;
-    const struct meta_saying saying = {
-        .meta = meta, .say = say_one, .ctx = ctx, .wants_acknowledged = wants_acknowledged, .labels = &labels};
+    struct meta_machines machines = {};
+    const struct meta_saying saying = {.meta = meta,
+                                       .say = say_one,
+                                       .ctx = ctx,
+                                       .wants_acknowledged = wants_acknowledged,
+                                       .labels = &labels,
+                                       .machines = &machines};
 
     if (!meta_is_serving(meta))
         return;
@@ -177,6 +227,8 @@ static void run_checks(const struct dfs_meta *meta, bool wants_acknowledged, met
     meta_check_left_behind(&saying);
     meta_check_restarts(&saying);
     meta_check_backup(&saying);
+    meta_check_webhook(&saying);
+    meta_machines_close(&machines);
 }
 
 void meta_checks(const struct dfs_meta *meta, meta_check_say say_one, void *ctx)

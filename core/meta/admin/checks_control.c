@@ -92,9 +92,11 @@ static void check_own_host(const struct meta_saying *saying)
         (void)snprintf(label, sizeof label, "%.*s", (int)name.count, name.at);
     else
         (void)meta_server_label(reported != NULL ? reported : &unnamed, label);
-    check_metadata_disk(saying, label, meta_own_disk_report(meta), true);
-    check_disk_speed(saying, label, NULL);
-    check_host(saying, label, &meta->config.node, &meta->config.host.unreached_member);
+    const struct meta_saying about = meta_saying_about(saying, label);
+
+    check_metadata_disk(&about, label, meta_own_disk_report(meta), true);
+    check_disk_speed(&about, label, NULL);
+    check_host(&about, label, &meta->config.node, &meta->config.host.unreached_member);
 }
 
 static void report_unconfirmed(const struct meta_saying *saying)
@@ -136,6 +138,9 @@ void meta_check_metadata(const struct meta_saying *saying)
         meta_say(saying, META_CHECK_STARTING, NULL,
                  "the metadata server has just started and is waiting for %u data servers to rejoin",
                  meta->nodes->expected);
+    else if (meta_is_counting_replicas(meta))
+        meta_say(saying, META_CHECK_STARTING, NULL,
+                 "the metadata server has just started and is counting the replicas");
     if (meta->safety->safe_mode)
         meta_say(saying, META_CHECK_SAFE_MODE, NULL,
                  "many data servers %s: only blocks with a single replica are repaired, and nothing is deleted",
@@ -298,7 +303,12 @@ static void check_etcd(const struct meta_saying *saying)
             "etcd has not compacted its history for %llu hours, and dfs is not permitted to do so; the etcd database "
             "will fill up",
             (unsigned long long)(refused_ns / (3600 * DFS_SECONDS)));
-    check_etcd_certificate(saying, own != NULL ? own : &unreported, servers->certificate_s);
+    if (own == NULL)
+        own = &unreported;
+    char label[META_SERVER_LABEL_BYTES];
+    const struct meta_saying about = meta_saying_about(saying, meta_server_label(own, label));
+
+    check_etcd_certificate(&about, own, servers->certificate_s);
 }
 
 /* A report from before a recovery is far behind this leader's first batch. */
@@ -333,10 +343,13 @@ void meta_check_shared(const struct meta_saying *saying)
     if (meta_lead_is_alone(meta->lead))
         return;
     for (uint32_t i = 0; i < servers->count; i++) {
+        char label[META_SERVER_LABEL_BYTES];
+        const struct meta_saying about = meta_saying_about(saying, meta_server_label(&servers->at[i], label));
+
         if (!dfs_id_equal(&servers->at[i].id, &meta->config.node))
-            check_standby(saying, &servers->at[i]);
-        check_lost_data(saying, &servers->at[i]);
-        check_twin(saying, &servers->at[i]);
+            check_standby(&about, &servers->at[i]);
+        check_lost_data(&about, &servers->at[i]);
+        check_twin(&about, &servers->at[i]);
     }
     check_etcd(saying);
     if (meta_lead_streams(meta->lead))
@@ -382,9 +395,11 @@ static void check_primary_auth(const struct meta_saying *saying, const char *rea
              reason, deadline, outlook != NULL ? "; " : "", outlook != NULL ? outlook : "");
 }
 
-void meta_check_auth(const struct meta_saying *saying)
+void meta_check_auth(const struct meta_saying *cluster)
 {
-    const char *host = saying->meta->hello->trouble.host;
+    const char *host = cluster->meta->hello->trouble.host;
+    const struct meta_saying primary = meta_saying_about(cluster, host);
+    const struct meta_saying *saying = &primary;
     const char *why = meta_hello_auth_away(saying->meta);
     const char *first = meta_hello_first_auth_away(saying->meta);
     const char *defect =
@@ -405,8 +420,11 @@ void meta_check_auth(const struct meta_saying *saying)
                  "%sthe primary is running, but no secondary can reach it", whose);
     meta_check_certificate(saying, NULL, whose, saying->meta->hello->certificate_s);
     check_clock(saying, whose, meta_auth_primary_skew_s(&saying->meta->hello->primary, &saying->meta->config.auth));
-    for (uint32_t i = 0; i < saying->meta->config.auth_others.count && !is_unreachable; i++)
-        check_other_auth(saying, i, why == NULL && first == NULL);
+    for (uint32_t i = 0; i < saying->meta->config.auth_others.count && !is_unreachable; i++) {
+        const struct meta_saying other = meta_saying_about(cluster, saying->meta->hello->others_trouble[i].host);
+
+        check_other_auth(&other, i, why == NULL && first == NULL);
+    }
 }
 
 void meta_check_restarts(const struct meta_saying *saying)
@@ -414,8 +432,11 @@ void meta_check_restarts(const struct meta_saying *saying)
     const struct dfs_meta *meta = saying->meta;
     char name[DFS_HOST_TEXT_BYTES];
 
-    for (uint32_t i = 0; i <= meta->config.auth_others.count; i++)
-        say_obstacle(saying, "auth server", meta_rehearsal_auth_name(meta, i, name), meta_restart_of_auth(meta, i));
+    for (uint32_t i = 0; i <= meta->config.auth_others.count; i++) {
+        const struct meta_saying about = meta_saying_about(saying, meta_rehearsal_auth_name(meta, i, name));
+
+        say_obstacle(&about, "auth server", about.subject, meta_restart_of_auth(meta, i));
+    }
     for (uint32_t i = 0; i < meta->nodes->count; i++) {
         const struct meta_node *node = meta->nodes->by_index[meta->nodes->by_id[i]];
         const char *obstacle = meta_rejoin_obstacle(meta, node);

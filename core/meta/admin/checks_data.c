@@ -2,6 +2,7 @@
 #include "core/meta/admin/checks_inside.h"
 #include "core/meta/admin/outlook.h"
 #include "core/meta/copies/repair.h"
+#include "core/meta/copies/scan.h"
 #include "core/meta/members/fitness.h"
 #include "core/meta/persist/replication.h"
 #include "core/meta/state/layouts.h"
@@ -21,6 +22,11 @@
 #define NEARLY_FULL_PART 10
 
 /* Blocks --------------------------------------------------------------------------------------------------- */
+
+bool meta_is_counting_replicas(const struct dfs_meta *meta)
+{
+    return !meta->nodes->warm || meta->scans->block != 0;
+}
 
 uint64_t meta_lost_blocks(const struct dfs_meta *meta)
 {
@@ -200,6 +206,13 @@ static void check_fitness(const struct meta_saying *saying, const struct meta_no
                  (unsigned long long)(meta_node_answer(saying->meta, node) / DFS_MILLISECONDS));
 }
 
+bool meta_node_is_missed(const struct meta_node *node)
+{
+    const bool is_wanted = !node->forgotten && !node->member.draining;
+
+    return node->state == DFS_NODE_EVICTED && is_wanted && node->gone_ms != 0 && !node->expected;
+}
+
 void meta_check_server(const struct meta_saying *saying, const struct meta_node *node)
 {
     const struct dfs_meta *meta = saying->meta;
@@ -212,8 +225,7 @@ void meta_check_server(const struct meta_saying *saying, const struct meta_node 
         return;
     }
     if (node->state == DFS_NODE_EVICTED) {
-        /* One that was drained is not missed, and one that has not come since the start is still waited for. */
-        if (!node->forgotten && !node->member.draining && node->gone_ms != 0 && !node->expected)
+        if (meta_node_is_missed(node))
             meta_say(saying, META_CHECK_SERVER_GONE, node, "%s", node->gone);
         return;
     }

@@ -64,7 +64,11 @@ static void check_services_of(const struct meta_saying *saying, enum dfs_service
     if (count > 1)
         (void)snprintf(more, sizeof more, " (and %u more)", count - 1);
     (void)snprintf(words, sizeof words, "%s%s %s%s%s", first->name.at, more, verb, why.count > 0 ? ": " : "", why.at);
-    meta_say(saying, check, NULL, "%.*s", (int)dfs_printable_bytes(dfs_text_of(words)), words);
+    /* The name of a mirror contains a path, which is not public. */
+    const struct meta_saying about =
+        meta_saying_about(saying, kind == DFS_SERVICE_MIRROR ? dfs_service_kind_name(kind) : first->name.at);
+
+    meta_say(&about, check, NULL, "%.*s", (int)dfs_printable_bytes(dfs_text_of(words)), words);
 }
 
 void meta_check_services(const struct meta_saying *saying)

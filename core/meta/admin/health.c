@@ -16,7 +16,6 @@
 #include "core/meta/copies/deletion.h"
 #include "core/meta/copies/rebalance.h"
 #include "core/meta/copies/safety.h"
-#include "core/meta/copies/scan.h"
 #include "core/meta/copies/transfers.h"
 #include "core/meta/copies/packing.h"
 #include "core/meta/failover/in_sync.h"
@@ -114,7 +113,7 @@ static void add_domains(const struct dfs_meta *meta, uint64_t lost, struct dfs_m
     done->hosts = repair->census.domains.hosts;
     done->zones = repair->census.domains.zones;
     done->misplaced = repair->census.misplaced;
-    if (!meta->nodes->warm || meta->scans->block != 0 || lost > 0 || repair->one_copy > 0 || least.disks == 0)
+    if (meta_is_counting_replicas(meta) || lost > 0 || repair->one_copy > 0 || least.disks == 0)
         return;
     done->host_losses = losses_left(meta, least.domains.hosts);
     done->zone_losses = losses_left(meta, least.domains.zones);
@@ -413,13 +412,15 @@ struct found {
     struct dfs_arena *arena;
     bool is_public;
     struct dfs_w_check *at;
+    struct dfs_w_note *subjects;
     uint32_t count;
     bool fails[META_CHECK_COUNT];
     struct meta_machines machines;
     uint64_t explained;
 };
 
-static void add_check(void *ctx, enum meta_check_name check, const struct dfs_id *node, const char *words)
+static void add_check(void *ctx, enum meta_check_name check, const struct dfs_id *node, const char *subject,
+                      const char *words)
 {
     struct found *found = ctx;
 
@@ -429,6 +430,7 @@ static void add_check(void *ctx, enum meta_check_name check, const struct dfs_id
     if (found->is_public)
         words = meta_check_public_words(check, words);
     found->explained |= (uint64_t)meta_host_down_explains(found->meta, &found->machines, check, node) << found->count;
+    found->subjects[found->count].words = keep(found->arena, subject);
     found->at[found->count++] = (struct dfs_w_check){.name = dfs_text_of(meta_check_name(check)),
                                                      .node = node != NULL ? *node : (struct dfs_id){{0}},
                                                      .words = keep(found->arena, words),
@@ -441,12 +443,14 @@ struct noting {
     struct dfs_m_health_done *done;
 };
 
-static void note_acknowledged(void *ctx, enum meta_check_name check, const struct dfs_id *node, const char *words)
+static void note_acknowledged(void *ctx, enum meta_check_name check, const struct dfs_id *node, const char *subject,
+                              const char *words)
 {
     const struct noting *noting = ctx;
     char note[DFS_WORDS_BYTES_MAX];
 
     (void)node;
+    (void)subject;
     if (noting->done->notes_count == NOTES_SHOWN_MAX)
         return;
     (void)snprintf(note, sizeof note, "%s is acknowledged: %s", meta_check_name(check),
@@ -599,8 +603,11 @@ void meta_health(const struct dfs_meta *meta, struct dfs_arena *arena, bool is_p
 {
     struct dfs_w_number *states = take(arena, DFS_NODE_STATE_COUNT, sizeof *states);
     struct dfs_w_note *said = take(arena, NOTES_SHOWN_MAX, sizeof *said);
-    struct found found = {
-        .meta = meta, .arena = arena, .is_public = is_public, .at = take(arena, CHECKS_MAX, sizeof *found.at)};
+    struct found found = {.meta = meta,
+                          .arena = arena,
+                          .is_public = is_public,
+                          .at = take(arena, CHECKS_MAX, sizeof *found.at),
+                          .subjects = take(arena, CHECKS_MAX, sizeof *found.subjects)};
     char words[DFS_WORDS_BYTES_MAX];
     const uint64_t lost = meta_lost_blocks(meta);
     struct dfs_m_health_done done = {
@@ -620,6 +627,8 @@ void meta_health(const struct dfs_meta *meta, struct dfs_arena *arena, bool is_p
         .acknowledged = meta->config.acknowledged_checks,
         .checked = true,
         .checks = found.at,
+        .subjects = found.subjects,
+        .is_counting = meta_is_counting_replicas(meta),
     };
 
     done.repair_queued = done.under > done.repair_running ? done.under - done.repair_running : 0;
@@ -636,7 +645,7 @@ void meta_health(const struct dfs_meta *meta, struct dfs_arena *arena, bool is_p
     done.explained = found.explained;
     add_snapshots(meta->ns, &done);
     meta_report_scrubs(meta, &done);
-    done.checks_count = found.count;
+    done.checks_count = done.subjects_count = found.count;
     done.health = dfs_text_of(words_of(meta, lost, found.fails));
     add_room(meta, &done);
     add_domains(meta, lost, &done);

@@ -90,13 +90,27 @@ bool meta_machine_is_called(const struct dfs_meta *meta, const struct meta_machi
 
 /* Data servers ----------------------------------------------------------------------------------------------------- */
 
-/* The first data server of a host has the host's name by default. */
+const char *meta_machine_name_of(const struct meta_machines *machines, const struct meta_node *node)
+{
+    const uint16_t number = machines->of_node[node->index];
+
+    return number == META_MACHINE_NONE ? "" : machines->at[number].name;
+}
+
+/* By default, the data server of a host's first disk is called HOST, and the others HOST-DISK. */
+static bool is_stem_of(const char *name, const char *other)
+{
+    return name[0] != '\0' && strncmp(name, other, strlen(name)) == 0 && other[strlen(name)] == '-';
+}
+
 static uint16_t add_node(struct meta_machines *machines, const struct meta_node *node, uint16_t number)
 {
     if (number == META_MACHINE_NONE)
         number = add(machines, dfs_text_of(node->host[0] != '\0' ? node->host : node->name), &node->addr);
     struct meta_machine *machine = &machines->at[number];
 
+    if (node->host[0] == '\0' && is_stem_of(node->name, machine->name)) /* they may have joined in any order */
+        memcpy(machine->name, node->name, sizeof machine->name);
     machines->of_node[node->index] = number;
     machines->next[node->index] = machine->first;
     machine->first = node->index;

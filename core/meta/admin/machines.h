@@ -55,6 +55,9 @@ struct meta_machines {
 void meta_machines_init(struct meta_machines *machines, const struct dfs_meta *meta);
 void meta_machines_close(struct meta_machines *machines);
 
+/* The name of a data server's host; "" if the server is forgotten. */
+const char *meta_machine_name_of(const struct meta_machines *machines, const struct meta_node *node);
+
 /* Whether `name` is that of the host or of one of its servers, or one of their IP addresses. */
 bool meta_machine_is_called(const struct dfs_meta *meta, const struct meta_machines *machines, uint16_t machine,
                             struct dfs_text name);

@@ -3,6 +3,7 @@
  */
 #include "core/meta/admin/nodes_page.h"
 
+#include "core/meta/admin/machines.h"
 #include "core/meta/admit/admit.h"
 #include "core/meta/copies/deletion.h"
 #include "core/meta/members/fitness.h"
@@ -102,12 +103,15 @@ struct dfs_w_server meta_node_describe(const struct dfs_meta *meta, const struct
     return server;
 }
 
+bool meta_node_has_failed_disk(const struct meta_node *node)
+{
+    return node->member.present && (node->store_away || node->free_bytes == DFS_ROOM_NONE || meta_node_hangs(node) ||
+                                    meta_node_fails_reads(node));
+}
+
 static uint32_t flags_of(const struct dfs_meta *meta, const struct meta_node *node)
 {
-    const bool has_failed = node->member.present && (node->store_away || node->free_bytes == DFS_ROOM_NONE ||
-                                                     meta_node_hangs(node) || meta_node_fails_reads(node));
-
-    return (has_failed ? DFS_SERVER_DISK_FAILED : 0) | (node->revoked ? DFS_SERVER_REVOKED : 0) |
+    return (meta_node_has_failed_disk(node) ? DFS_SERVER_DISK_FAILED : 0) | (node->revoked ? DFS_SERVER_REVOKED : 0) |
            (meta_room_is_fast(&meta->nodes->rooms, node->index) ? DFS_SERVER_FAST : 0);
 }
 
@@ -117,7 +121,16 @@ struct meta_result meta_on_nodes_2(struct dfs_meta *meta, struct meta_request *r
     struct dfs_w_number releases[DFS_SERVERS_PAGE_MAX];
     struct dfs_w_number overheads[DFS_SERVERS_PAGE_MAX];
     struct dfs_w_number flags[DFS_SERVERS_PAGE_MAX];
-    struct dfs_m_nodes_2_page page = {.releases = releases, .overheads = overheads, .flags = flags};
+    struct dfs_w_note hosts[DFS_SERVERS_PAGE_MAX];
+    struct dfs_w_note paths[DFS_SERVERS_PAGE_MAX];
+    struct dfs_w_note devices[DFS_SERVERS_PAGE_MAX];
+    struct dfs_m_nodes_2_page page = {.releases = releases,
+                                      .overheads = overheads,
+                                      .flags = flags,
+                                      .hosts = hosts,
+                                      .paths = paths,
+                                      .devices = devices};
+    struct meta_machines machines;
     size_t bytes = 0;
     uint32_t at = 0;
 
@@ -126,6 +139,7 @@ struct meta_result meta_on_nodes_2(struct dfs_meta *meta, struct meta_request *r
 
     page.servers = dfs_arena_take(&meta->scratch, meta->config.bounds.nodes_page, sizeof page.servers[0]);
     DFS_ASSERT(page.servers != NULL);
+    meta_machines_init(&machines, meta);
     while (at < nodes->count && dfs_id_compare(&nodes->by_index[nodes->by_id[at]]->id, &ask->after) <= 0)
         at++;
     for (; at < nodes->count && page.servers_count < meta->config.bounds.nodes_page; at++) {
@@ -139,6 +153,12 @@ struct meta_result meta_on_nodes_2(struct dfs_meta *meta, struct meta_request *r
             fill_facts(meta, node, server);
         bytes += dfs_encoded_bytes(&dfs_layout_server, server) + sizeof releases[0].value + sizeof overheads[0].value +
                  sizeof flags[0].value;
+        const struct dfs_w_note host = {dfs_text_of(meta_machine_name_of(&machines, node))};
+        const struct dfs_w_note path = {dfs_text_of(node->path)};
+        const struct dfs_w_note device = {dfs_text_of(node->device)};
+
+        bytes += dfs_encoded_bytes(&dfs_layout_note, &host) + dfs_encoded_bytes(&dfs_layout_note, &path) +
+                 dfs_encoded_bytes(&dfs_layout_note, &device);
         if (bytes > META_PAGE_BYTES_MAX)
             break;
         page.servers_count++;
@@ -147,8 +167,14 @@ struct meta_result meta_on_nodes_2(struct dfs_meta *meta, struct meta_request *r
             overheads[page.overheads_count++].value =
                 (uint32_t)dfs_min(meta_node_overhead(meta, node) / DFS_OVERHEAD_UNIT_BYTES, UINT32_MAX);
             flags[page.flags_count++].value = flags_of(meta, node);
+            hosts[page.hosts_count++] = host;
+            paths[page.paths_count++] = path;
+            devices[page.devices_count++] = device;
         }
     }
     page.more = at < nodes->count;
-    return meta_answer(meta, request, &page);
+    const struct meta_result result = meta_answer(meta, request, &page);
+
+    meta_machines_close(&machines);
+    return result;
 }

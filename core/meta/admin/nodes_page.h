@@ -10,5 +10,7 @@ struct dfs_w_server meta_node_describe(const struct dfs_meta *meta, const struct
 
 /* The part of its used space that it has reported as overhead, in bytes. */
 uint64_t meta_node_overhead(const struct dfs_meta *meta, const struct meta_node *node);
+/* The server runs, but its disk is missing, rejects writes, hangs or fails many reads. */
+bool meta_node_has_failed_disk(const struct meta_node *node);
 
 #endif

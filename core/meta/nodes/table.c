@@ -284,6 +284,8 @@ void meta_nodes_apply_server(struct dfs_meta *meta, const struct meta_r_server *
     node->gone_ms = record->gone_ms;
     node->http = record->http;
     keep_text(node->host, record->host);
+    keep_text(node->path, record->path);
+    keep_text(node->device, record->device);
     meta->nodes->forgotten += (record->forgotten != 0) - (uint32_t)node->forgotten;
     node->forgotten = record->forgotten != 0;
     node->revoked = record->revoked != 0;
@@ -300,7 +302,9 @@ void meta_server_record(const struct meta_node *node, struct meta_r_server *ret_
                                          .gone_ms = node->gone_ms,
                                          .replaced_s = node->replaced_s,
                                          .http = node->http,
-                                         .host = dfs_text_of(node->host)};
+                                         .host = dfs_text_of(node->host),
+                                         .path = dfs_text_of(node->path),
+                                         .device = dfs_text_of(node->device)};
 }
 
 void meta_node_gone(const struct dfs_meta *meta, struct meta_node *node, const char *words)

@@ -81,8 +81,10 @@ struct meta_node {
 
     struct dfs_addr addr;
     char zone[DFS_ZONE_BYTES_MAX + 1];
-    struct dfs_addr http;                   /* core/meta/targets.h */
-    char host[DFS_HOST_NAME_BYTES_MAX + 1]; /* "": the IP address of `addr` names the host */
+    struct dfs_addr http;                       /* core/meta/targets.h */
+    char host[DFS_HOST_NAME_BYTES_MAX + 1];     /* "": the IP address of `addr` names the host */
+    char path[DFS_DISK_PATH_BYTES_MAX + 1];     /* of its directory; "": not known */
+    char device[DFS_DISK_DEVICE_BYTES_MAX + 1]; /* on which that was last seen; likewise */
     /* From its last JOIN since this start. */
     uint64_t filesystem; /* room.h */
     uint64_t disk;       /* equal for servers that fail together, even if each has its own capacity; 0: not known */

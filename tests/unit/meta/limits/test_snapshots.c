@@ -101,7 +101,8 @@ static void a_directory_has_the_most_protected_copies(void **state)
     fill_with_copies(&admin);
 }
 
-static void count_failures(void *ctx, enum meta_check_name check, const struct dfs_id *node, const char *words)
+static void count_failures(void *ctx, enum meta_check_name check, const struct dfs_id *node, const char *,
+                           const char *words)
 {
     (void)node, (void)words;
     *(unsigned *)ctx += check == META_CHECK_SCHEDULE_FAILED;

@@ -16,7 +16,7 @@ static struct {
     char words[META_CHECK_COUNT][DFS_WORDS_BYTES_MAX]; /* the newest of each */
 } said;
 
-static void on_said(void *ctx, enum meta_check_name check, const struct dfs_id *node, const char *words)
+static void on_said(void *ctx, enum meta_check_name check, const struct dfs_id *node, const char *, const char *words)
 {
     (void)ctx, (void)node;
     said.counts[check]++;

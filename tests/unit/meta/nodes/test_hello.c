@@ -103,7 +103,8 @@ static void the_next_auth_server_is_asked_at_once(void **state)
     assert_null(meta_hello_first_auth_away(r.n.meta));
 }
 
-static void note_second_auth(void *ctx, enum meta_check_name check, const struct dfs_id *node, const char *words)
+static void note_second_auth(void *ctx, enum meta_check_name check, const struct dfs_id *node, const char *,
+                             const char *words)
 {
     (void)node;
     if (check == META_CHECK_SECOND_AUTH_AWAY)
