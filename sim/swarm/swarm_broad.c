@@ -51,19 +51,21 @@ static void unlike_hosts(struct storm *storm)
     }
 }
 
-/* Repair must not fill the disks, because the status does not allow for that yet. */
+/* The writes of a run fit into the 5% that repair leaves. */
 static void fill_disks(struct storm *storm)
 {
     struct sim_cluster_words *cluster = &scenario_of(storm)->cluster;
-    const bool has_no_target = cluster->data == cluster->replication;
 
-    if (cluster->servers_per_host > 1 || cluster->owns_count > 0)
+    if (cluster->owns_count > 0)
         return;
     sim_swarm_holds_nothing(storm->swarm);
-    cluster->capacity_bytes = 1000000 * roll(storm, 3, 5);
-    cluster->holds.full_ppb = DFS_SHARE_ONE / 100 * (has_no_target ? 67 : 67 * (cluster->data - 2) / cluster->data);
+    cluster->capacity_bytes = 1000000 * roll(storm, 5, 7);
+    cluster->holds.full_ppb = DFS_SHARE_ONE / 100 * roll(storm, 40, 90);
     cluster->holds.file_bytes = cluster->holds.block_bytes = 100000;
+    cluster->settings.reserve_ppb = DFS_SHARE_ONE / 20;
+    cluster->settings.ring_weight_unit = 512;
     scenario_of(storm)->works[0].size.high = 4000;
+    sim_swarm_describe(storm->swarm, "Its disks are", "filled");
 }
 
 /* The workload ----------------------------------------------------------------------------------------------------- */
@@ -204,9 +206,13 @@ static void lose_too_many(struct storm *storm)
 static void leave_dead(struct storm *storm)
 {
     struct sim_scenario *scenario = scenario_of(storm);
+    const struct sim_cluster_words *cluster = &scenario->cluster;
+    const bool has_further_hosts = cluster->servers_per_host > 1 && cluster->data >= 3 * cluster->servers_per_host;
+    struct sim_fault *fault = sim_swarm_fault_of(storm->swarm, SIM_FAULT_CRASH, moment(storm), 0, HOST(DATA, 0));
 
-    (void)sim_swarm_fault_of(storm->swarm, SIM_FAULT_CRASH, moment(storm), 0, HOST(DATA, 0));
-    sim_swarm_describe(storm->swarm, "It leaves a server", "unreplaced");
+    for (int64_t i = has_further_hosts && !one_in(storm, 3) ? cluster->servers_per_host - 1 : 0; i > 0; i--)
+        add_host(&fault->hosts, HOST(DATA, i));
+    sim_swarm_describe(storm->swarm, "It leaves a server or host", "unreplaced");
     if (scenario->expects_count > 0) /* files may be lost, and a hard mount would wait for the dead server */
         scenario->cluster.mount.hard = false;
     scenario->admin.heal = false;
@@ -232,10 +238,10 @@ static void add_faults(struct storm *storm)
         sim_storm_background(storm);
     if (!one_in(storm, 3))
         sim_storm_outage(storm);
-    /* Repair would fill the other disks, and a bucket could lose its rules. */
+    /* Second replicas would fill the other disks, and a bucket could lose its rules. */
     if (one_in(storm, 14) && scenario->cluster.holds.full_ppb == 0 && scenario->s3.gateways == 0)
         lose_too_many(storm);
-    else if (storm->swarm->has_victim && has_spare && one_in(storm, 4))
+    else if (storm->swarm->has_victim && has_spare && one_in(storm, scenario->cluster.holds.full_ppb > 0 ? 2 : 4))
         leave_dead(storm);
     else if (storm->swarm->has_victim)
         sim_storm_destroy(storm);

@@ -27,6 +27,7 @@ SCRIPTS = {
     "LOST_BLOCKS": ("status/remedies-for-lost-servers", "a SET_SNAPSHOT path=d name=s deletes=1"),
     "UNREADABLE_BLOCKS": ("membership/outlook-unreadable-files", "d1 start"),
     "LOST_SECRET": ("data/data-secrets", "a REMOVE path=two"),
+    "ONE_COPY": ("erasure/erasure-protects-four-shards", "meta heal"),
     "FEW_COPIES": ("membership/ack-available", "d3 start"),
     "LOW_REPLICATION": ("repair/replication-of-files", "a REPLICATION is_recursive=1 action=2"),
     "REJECTED_REPLICAS": ("meta/meta-rejected-replicas", "a PURGE path=bad"),
@@ -49,6 +50,7 @@ SCRIPTS = {
     "STARTING": ("status/status-of-metadata", "d1 start"),
     "SAFE_MODE": ("repair/safe-mode-after-late-servers", "d6 start"),
     "METADATA_DISK_FULL": ("status/status-of-metadata", "meta heal"),
+    "METADATA_DISK_SLOW": ("failover/slow-disk-of-a-sole-server", "meta heal"),
     "METADATA_DISK_FAILING": ("failover/leader-disk-read-only", "meta heal"),
     "STANDBY_DISK_FULL": ("failover/leader-disk-full", "meta2 heal"),
     "METADATA_FILES_GONE": ("status/status-of-metadata", "meta heal"),
@@ -94,7 +96,6 @@ OTHERS = {
 
 # No test follows these remedies yet.
 UNTESTED = {
-    "ONE_COPY": "no script waits for repair to clear it",
     "FIRST_AUTH_UNREACHABLE": "it needs three auth servers, and the simulator has at most two",
     "ETCD_NOT_COMPACTED": "a simulated etcd cannot be restarted with other options",
     "SNAPSHOT_LIMIT": "it needs 65,536 snapshots",

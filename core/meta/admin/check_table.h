@@ -31,7 +31,8 @@
       "keep all hosts running while the replicas are moved or the shards rebuilt; if other hosts are full, add " \
       "space there; dfs fsck --snapshots lists the files") \
     X(FEW_COPIES, \
-      "Blocks lack replicas, and no data server can accept one.", \
+      "Blocks lack replicas, and no data server can accept one. Repair fills a disk only to 90%, and to 70% with " \
+      "replicas that add no failure domain.", \
       "add a data server, or free some space on one; dfs explain PATH shows why a file is under-replicated") \
     X(LOW_REPLICATION, \
       "Files predate a higher replication setting. With snapshots, old versions count too.", \

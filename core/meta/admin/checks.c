@@ -112,7 +112,7 @@ static const char *disk_remedy(const struct dfs_meta *meta, enum meta_check_name
 {
     const bool has_no_spare = meta_nodes_present(meta->nodes) <= meta_servers_needed(meta);
 
-    if (is_about_space(check) && has_failed_data_server(meta))
+    if ((is_about_space(check) || check == META_CHECK_FEW_COPIES) && has_failed_data_server(meta))
         return "first bring back or replace the data server or disk that has failed; if space is still short then, "
                "add a disk, or delete files and empty the trash";
     if (check == META_CHECK_FEW_SERVERS && has_failed_data_server(meta))
