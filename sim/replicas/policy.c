@@ -183,7 +183,7 @@ static void try_targets(struct sim_run *run, const struct sim_pieces *pieces, co
                         uint32_t shards, uint32_t length_bytes, const struct sim_host_set *targets,
                         struct sim_prospect *prospect)
 {
-    for (uint32_t data = 0; data < run->cluster->options.data; data++) {
+    for (uint32_t data = 0; data < run->cluster->options.data && prospect->permitted == SIM_USE_NONE; data++) {
         if (!sim_host_set_has(targets, 2 + data) || sim_copies_has(run, data, part))
             continue;
         const struct sim_disk_usage usage = sim_disk_usage(run->cluster->data[data].disk);
@@ -191,14 +191,15 @@ static void try_targets(struct sim_run *run, const struct sim_pieces *pieces, co
             usage.capacity_bytes - dfs_min(usage.capacity_bytes, usage.used_bytes + length_bytes);
         const enum sim_use use = sim_pieces_use(pieces, data, shards);
 
-        if (use == SIM_USE_NONE || free_bytes < sim_use_leaves(run, SIM_USE_VITAL, usage.capacity_bytes))
+        if (use == SIM_USE_NONE)
             continue;
-        if (free_bytes < sim_use_leaves(run, use, usage.capacity_bytes) + slack_of(usage.capacity_bytes)) {
-            prospect->is_over_budget |= use != SIM_USE_VITAL;
-        } else if (use > prospect->permitted) {
+        if (free_bytes >= sim_use_leaves(run, use, usage.capacity_bytes) + slack_of(usage.capacity_bytes)) {
             prospect->permitted = use;
             prospect->target = data;
         }
+        prospect->is_over_budget |=
+            use == SIM_USE_SPARE ||
+            (use == SIM_USE_NEEDED && free_bytes >= sim_use_leaves(run, SIM_USE_VITAL, usage.capacity_bytes));
     }
 }
 

@@ -40,9 +40,9 @@ bool sim_budgets_are_tight(const struct sim_run *run);
 /* What repair could do for a block whose good pieces on `holders` stay, with a copy to one of `targets` (both by host
  * number). */
 struct sim_prospect {
-    enum sim_use permitted; /* the most valuable copy that is clearly within its budget */
+    enum sim_use permitted; /* a copy that is clearly within its budget */
     uint32_t target;        /* of that copy */
-    bool is_over_budget;    /* another one fits on its disk, but not clearly within its budget */
+    bool is_over_budget;    /* if there is none: a spare one would help, or a needed one would fit */
 };
 struct sim_prospect sim_block_prospect(struct sim_run *run, const struct sim_block *block,
                                        const struct sim_host_set *holders, const struct sim_host_set *targets);

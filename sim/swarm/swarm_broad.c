@@ -56,11 +56,12 @@ static void fill_disks(struct storm *storm)
 {
     struct sim_cluster_words *cluster = &scenario_of(storm)->cluster;
 
-    if (cluster->owns_count > 0)
+    if (cluster->owns_count > 0 || cluster->data % cluster->servers_per_host != 0)
         return;
     sim_swarm_holds_nothing(storm->swarm);
     cluster->capacity_bytes = 1000000 * roll(storm, 5, 7);
-    cluster->holds.full_ppb = DFS_SHARE_ONE / 100 * roll(storm, 40, 90);
+    /* Second replicas may take all space, and would then stop the writes. */
+    cluster->holds.full_ppb = DFS_SHARE_ONE / 100 * (cluster->replication > 2 ? roll(storm, 40, 90) : 40);
     cluster->holds.file_bytes = cluster->holds.block_bytes = 100000;
     cluster->settings.reserve_ppb = DFS_SHARE_ONE / 20;
     cluster->settings.ring_weight_unit = 512;

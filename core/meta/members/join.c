@@ -192,8 +192,9 @@ static void admit(struct dfs_meta *meta, struct meta_node *node, struct meta_pee
     const uint64_t replaced_s = tenure->replaces ? tenure->since_s : replaced_at(meta, node);
     /* A drain was meant for the disk that failed. */
     const bool has_new_disk = node != NULL && replaced_s > node->replaced_s && join->journal_seen == 0;
-    const bool follows_loss = node != NULL ? node->state == DFS_NODE_EVICTED || has_new_disk || node->store_away
-                                           : meta->nodes->states[DFS_NODE_EVICTED] > 0;
+    const bool follows_loss =
+        node != NULL ? (node->state == DFS_NODE_EVICTED && !node->expected) || has_new_disk || node->store_away
+                     : meta->nodes->states[DFS_NODE_EVICTED] > meta->nodes->expected;
     const struct meta_r_node record = {
         .number = node == NULL ? (uint16_t)meta->nodes->count : node->index,
         .node = join->node,
