@@ -312,8 +312,10 @@ static void check_health(struct sim_console *console, const struct census *censu
     SIM_EQUAL(console, health->nodes[DFS_NODE_ACTIVE].value, up);
     SIM_WITHIN(console, health->nodes[DFS_NODE_EVICTED].value, sim_findings(health, "SERVER_GONE", NULL), gone);
     SIM_EQUAL(console, health->capacity_bytes, capacity_bytes);
-    /* The usable space includes the part of the overhead that rewrites of packs will free. */
-    const uint64_t promised_bytes = health->usable_bytes * (up >= census->replication ? census->replication : 0);
+    /* The usable space includes the part of the overhead that rewrites of packs will free. Without a
+     * member, the replicas beyond a majority may be spare. */
+    const uint32_t copies = gone > 0 ? census->replication / 2 + 1 : census->replication;
+    const uint64_t promised_bytes = health->usable_bytes * (up >= census->replication ? copies : 0);
 
     SIM_WITHIN(console, promised_bytes, 0, capacity_bytes - census->bytes);
     SIM_WITHIN(console, health->free_bytes, promised_bytes - dfs_min(promised_bytes, health->overhead_bytes),

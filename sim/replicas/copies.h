@@ -33,6 +33,7 @@ struct sim_block {
     bool is_async;         /* it was committed with a receipt that was not durable */
     bool is_forged;        /* a fault has forged a copy (forged.h) */
     bool is_late;          /* a copy was published when all its versions may have left the trash */
+    bool has_yielded;      /* a spare replica was rightly trimmed for its space */
     bool found_bad;        /* a bad or missing copy was reported */
     dfs_time_ns gone_at;   /* when its last replica was deleted, in the world's time; 0: never */
     uint32_t length_bytes; /* 0: no receipt was seen yet */
@@ -41,7 +42,6 @@ struct sim_block {
     uint64_t holding;           /* the holders that have it now, bits by place in `holders` (risk.c) */
     uint64_t corrupt;           /* the same for copies that their servers have reported as bad */
     uint64_t taken;             /* the same for copies on disks that a fault has taken away */
-    uint64_t yielded;           /* the same for spare replicas that were trimmed for their space */
     struct sim_holder *holders; /* points to holders_own or to an allocation; NULL: none */
     uint32_t holders_count;
     uint32_t holders_room;

@@ -152,7 +152,7 @@ static struct shard_counts count_shards(struct sim_run *run, const struct sim_bl
     return counts;
 }
 
-/* Its copy would fit, but would take space that repair leaves to writes. */
+/* Its copy would take space that repair leaves to writes. */
 static bool is_over_budget(struct sim_run *run, const struct sim_block *block, const struct sim_host_set *active)
 {
     if (!run->copies->is_tight)

@@ -197,9 +197,7 @@ static void try_targets(struct sim_run *run, const struct sim_pieces *pieces, co
             prospect->permitted = use;
             prospect->target = data;
         }
-        prospect->is_over_budget |=
-            use == SIM_USE_SPARE ||
-            (use == SIM_USE_NEEDED && free_bytes >= sim_use_leaves(run, SIM_USE_VITAL, usage.capacity_bytes));
+        prospect->is_over_budget |= use != SIM_USE_VITAL;
     }
 }
 

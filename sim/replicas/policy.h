@@ -42,7 +42,7 @@ bool sim_budgets_are_tight(const struct sim_run *run);
 struct sim_prospect {
     enum sim_use permitted; /* a copy that is clearly within its budget */
     uint32_t target;        /* of that copy */
-    bool is_over_budget;    /* if there is none: a spare one would help, or a needed one would fit */
+    bool is_over_budget;    /* if there is none: a spare or needed one would help */
 };
 struct sim_prospect sim_block_prospect(struct sim_run *run, const struct sim_block *block,
                                        const struct sim_host_set *holders, const struct sim_host_set *targets);

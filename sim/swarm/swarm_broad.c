@@ -51,12 +51,12 @@ static void unlike_hosts(struct storm *storm)
     }
 }
 
-/* The writes of a run fit into the 5% that repair leaves. */
+/* The writes of a run fit into the 5% that repair leaves. Unequal hosts or zones could not be filled evenly. */
 static void fill_disks(struct storm *storm)
 {
     struct sim_cluster_words *cluster = &scenario_of(storm)->cluster;
 
-    if (cluster->owns_count > 0 || cluster->data % cluster->servers_per_host != 0)
+    if (cluster->owns_count > 0 || cluster->data % (cluster->servers_per_host * cluster->zones) != 0)
         return;
     sim_swarm_holds_nothing(storm->swarm);
     cluster->capacity_bytes = 1000000 * roll(storm, 5, 7);
@@ -210,9 +210,12 @@ static void leave_dead(struct storm *storm)
     const struct sim_cluster_words *cluster = &scenario->cluster;
     const bool has_further_hosts = cluster->servers_per_host > 1 && cluster->data >= 3 * cluster->servers_per_host;
     struct sim_fault *fault = sim_swarm_fault_of(storm->swarm, SIM_FAULT_CRASH, moment(storm), 0, HOST(DATA, 0));
+    const bool takes_host = has_further_hosts && !one_in(storm, 3);
 
-    for (int64_t i = has_further_hosts && !one_in(storm, 3) ? cluster->servers_per_host - 1 : 0; i > 0; i--)
-        add_host(&fault->hosts, HOST(DATA, i));
+    for (uint32_t i = 1; i < cluster->data && takes_host; i++) {
+        if (sim_scenario_has(scenario, 2 + i).first == sim_scenario_has(scenario, 2).first)
+            add_host(&fault->hosts, HOST(DATA, i));
+    }
     sim_swarm_describe(storm->swarm, "It leaves a server or host", "unreplaced");
     if (scenario->expects_count > 0) /* files may be lost, and a hard mount would wait for the dead server */
         scenario->cluster.mount.hard = false;

@@ -90,12 +90,12 @@ static enum meta_use permitted_on(const struct demand *demand, uint16_t node)
     return meta_room_for(demand->repair->rooms, node, use) >= demand->length_bytes ? use : META_USE_NONE;
 }
 
-/* The block is looked at again when one of these disks has room. */
+/* The block is looked at again when one of these disks has room. Moves and conversions are given up instead. */
 static void await_room(const struct demand *demand)
 {
     struct meta_rooms *rooms = demand->repair->rooms;
 
-    for (uint16_t node = 0; node < (uint16_t)rooms->count && demand->turn->urgency != META_URGENCY_IDLE; node++) {
+    for (uint16_t node = 0; node < (uint16_t)rooms->count && demand->move == NULL && !demand->is_coded; node++) {
         const enum meta_use use = use_on(demand, node);
         uint32_t *awaited = &rooms->at[node].awaited_bytes[use];
 

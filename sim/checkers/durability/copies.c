@@ -55,16 +55,6 @@ static bool is_kept(const struct sim_run *run, const struct sim_version *version
     return sim_copies_are_kept(run, version) && (version->committed || !sim_is_healed(run));
 }
 
-/* The checker `repair` has judged the leader's decision that this spare replica yields its space. */
-static bool has_yielded(const struct sim_block *block, uint32_t data)
-{
-    for (uint32_t i = 0; i < block->holders_count; i++) {
-        if (block->holders[i].data == data)
-            return (block->yielded >> i & 1) != 0;
-    }
-    return false;
-}
-
 /* A good copy of a file may leave a disk only while as many others as wanted are on members. There are two exceptions:
  * its server has read it and found it damaged, or has written another copy in its place. */
 static void check_removal(struct sim_run *run, const struct sim_disk_event *event, struct dfs_block_id id)
@@ -87,8 +77,8 @@ static void check_removal(struct sim_run *run, const struct sim_disk_event *even
         return;
     const char *lack = NULL;
 
-    if (2 * (left.members + left.just_lost) > wanted && left.members > 1 && block->whole == NULL &&
-        has_yielded(block, sim_checker_data_index(run, &node->id)))
+    /* The checker `repair` has judged the leader's decision that a spare replica yields its space. */
+    if (block->has_yielded && left.anywhere > 1 && 2 * (left.members + left.just_lost) > wanted)
         return;
     if (sim_other_form_stands(run, block, &lack))
         return;

@@ -58,6 +58,7 @@ static const struct dfs_meta *leader_of(const struct sim_run *run)
 struct known {
     struct sim_pieces pieces;
     uint32_t shards; /* of the block or shard that the trace is about */
+    bool has_coming; /* the copies under way are among them */
     bool is_exempt;  /* an operator has asked for the copy, or it takes the space of a bad one */
 };
 
@@ -76,7 +77,7 @@ static void add_known(const struct dfs_meta *meta, meta_block_no number, uint32_
             (meta_room_rights(&meta->nodes->rooms, copy->node) & META_RIGHT_STAYS) != 0)
             sim_pieces_add(&known->pieces, sim_checker_data_index(run, &node->id), shards);
     }
-    for (uint16_t i = 0; i < meta->nodes->count; i++) {
+    for (uint16_t i = 0; i < meta->nodes->count && known->has_coming; i++) {
         if (meta_repair_find_to(meta->repair, number, i) != NULL && (i != subject->index || shards != known->shards))
             sim_pieces_add(&known->pieces, sim_checker_data_index(run, &meta_node_at(meta, i)->id), shards);
     }
@@ -84,13 +85,14 @@ static void add_known(const struct dfs_meta *meta, meta_block_no number, uint32_
 
 /* The other pieces of the block, as the leader knows them. */
 static struct known known_of(const struct sim_run *run, const struct dfs_meta *meta, meta_block_no number,
-                             const struct meta_node *subject)
+                             const struct meta_node *subject, bool has_coming)
 {
     const struct meta_block *block = meta_blockmap_block(meta->map, number);
     const struct meta_stripe *stripe = meta_stripe_of(meta->map, number);
     const bool is_shard = meta_block_is_shard(meta->map, number);
     struct known known = {.pieces = sim_pieces_none(run, block->file->copies_wanted, is_shard),
                           .shards = is_shard ? 1u << dfs_shard_number(block->generation) : DFS_SHARDS_ALL,
+                          .has_coming = has_coming,
                           .is_exempt = meta_repair_move_of(meta->repair, number) != NULL ||
                                        (stripe != NULL && stripe->goal != META_GOAL_NONE)};
 
@@ -112,7 +114,7 @@ static uint64_t *copied_to(struct state *state, const struct meta_node *node, ui
 static void judge_copy(struct sim_run *run, struct state *state, const struct dfs_meta *meta, meta_block_no number,
                        const struct meta_node *target, uint32_t data)
 {
-    const struct known known = known_of(run, meta, number, target);
+    const struct known known = known_of(run, meta, number, target, true);
     const struct meta_block *block = meta_blockmap_block(meta->map, number);
 
     if (known.is_exempt)
@@ -131,7 +133,7 @@ static void judge_copy(struct sim_run *run, struct state *state, const struct df
 static void judge_trim(struct sim_run *run, const struct dfs_meta *meta, meta_block_no number,
                        const struct meta_node *victim, uint32_t data)
 {
-    const struct known known = known_of(run, meta, number, victim);
+    const struct known known = known_of(run, meta, number, victim, false);
     const struct sim_pieces *rest = &known.pieces;
     const bool is_filling = victim->free_bytes <= sim_use_leaves(run, SIM_USE_VITAL, victim->capacity_bytes) +
                                                       victim->capacity_bytes / 100 * (FILLING_PERCENT + 1);
@@ -156,8 +158,8 @@ static void judge_trim(struct sim_run *run, const struct dfs_meta *meta, meta_bl
     meta_block_id(meta, number, &id);
     struct sim_block *block = sim_block_find(run->copies, &id);
 
-    for (uint32_t i = 0; block != NULL && i < block->holders_count && i < SIM_COPIES_PLACES_MAX; i++)
-        block->yielded |= (uint64_t)(block->holders[i].data == data) << i;
+    if (block != NULL)
+        block->has_yielded = true;
 }
 
 static void on_trace(struct sim_run *run, void *arg, struct sim_host *host, const struct dfs_trace *trace)
