@@ -183,13 +183,15 @@ static void try_targets(struct sim_run *run, const struct sim_pieces *pieces, co
                         uint32_t shards, uint32_t length_bytes, const struct sim_host_set *targets,
                         struct sim_prospect *prospect)
 {
+    const enum sim_use most = sim_shards_on(run, part, targets) == DFS_SHARDS ? SIM_USE_NEEDED : SIM_USE_VITAL;
+
     for (uint32_t data = 0; data < run->cluster->options.data && prospect->permitted == SIM_USE_NONE; data++) {
         if (!sim_host_set_has(targets, 2 + data) || sim_copies_has(run, data, part))
             continue;
         const struct sim_disk_usage usage = sim_disk_usage(run->cluster->data[data].disk);
         const uint64_t free_bytes =
             usage.capacity_bytes - dfs_min(usage.capacity_bytes, usage.used_bytes + length_bytes);
-        const enum sim_use use = sim_pieces_use(pieces, data, shards);
+        const enum sim_use use = (enum sim_use)dfs_min(sim_pieces_use(pieces, data, shards), most);
 
         if (use == SIM_USE_NONE)
             continue;

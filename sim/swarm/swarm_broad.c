@@ -59,12 +59,13 @@ static void fill_disks(struct storm *storm)
     if (cluster->owns_count > 0 || cluster->data % (cluster->servers_per_host * cluster->zones) != 0)
         return;
     sim_swarm_holds_nothing(storm->swarm);
-    cluster->capacity_bytes = 1000000 * roll(storm, 5, 7);
+    cluster->capacity_bytes = 1000000 * roll(storm, 6, 7);
     /* Second replicas may take all space, and would then stop the writes. */
     cluster->holds.full_ppb = DFS_SHARE_ONE / 100 * (cluster->replication > 2 ? roll(storm, 40, 90) : 40);
     cluster->holds.file_bytes = cluster->holds.block_bytes = 100000;
     cluster->settings.reserve_ppb = DFS_SHARE_ONE / 20;
     cluster->settings.ring_weight_unit = 512;
+    cluster->settings.trash_when_full = 1;
     scenario_of(storm)->works[0].size.high = 4000;
     sim_swarm_describe(storm->swarm, "Its disks are", "filled");
 }
@@ -213,7 +214,10 @@ static void leave_dead(struct storm *storm)
     const bool takes_host = has_further_hosts && !one_in(storm, 3);
 
     for (uint32_t i = 1; i < cluster->data && takes_host; i++) {
-        if (sim_scenario_has(scenario, 2 + i).first == sim_scenario_has(scenario, 2).first)
+        uint32_t first;
+
+        (void)sim_scenario_slot(scenario, 2 + i, &first);
+        if (first == 2)
             add_host(&fault->hosts, HOST(DATA, i));
     }
     sim_swarm_describe(storm->swarm, "It leaves a server or host", "unreplaced");
