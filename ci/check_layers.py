@@ -17,8 +17,8 @@ import sys
 import tempfile
 
 ROLES = ("core/auth", "core/meta", "core/data", "core/client")
-PURE = ("copies/repair", "copies/repair_choice", "copies/repair_copyings", "copies/repair_inside", "copies/repair_moves", "copies/repair_nodes",
-        "copies/repair_queues", "copies/repair_shards", "copies/margin", "copies/stripe",
+PURE = ("copies/repair", "copies/repair_sources", "copies/repair_copyings", "copies/repair_inside", "copies/repair_moves", "copies/repair_nodes",
+        "copies/repair_queues", "copies/repair_surplus", "copies/repair_targets", "copies/risk", "copies/margin", "copies/stripe",
         "journal/epochs", "nodes/keyring", "nodes/lateness", "nodes/placement", "nodes/room", "state/blockmap", "state/folders", "state/index", "state/layouts", "state/namespace",
         "state/order", "state/outcomes", "state/owners", "state/paths", "state/pool", "state/properties", "state/tally",
         "state/usage", "state/walk", "state/past", "state/rows", "state/snapshots")  # decision files of core/meta

@@ -19,6 +19,8 @@
 #include "core/meta/tree/exposure.h"
 #include "core/wire/snapshot.h"
 #include "core/meta/copies/safety.h"
+#include "core/meta/persist/settings.h"
+#include "core/meta/state/services.h"
 
 #include <jansson.h>
 #include <stdio.h>
@@ -118,12 +120,16 @@ static const char *control_remedy(enum meta_check_name check)
     static struct meta_blockmap map;
     static struct meta_repair repair;
     static struct meta_safety safety;
+    static struct meta_services services;
+    static struct meta_settings settings;
     static struct dfs_meta meta = {.safety = &safety,
                                    .map = &map,
                                    .repair = &repair,
                                    .nodes = &nodes,
                                    .servers = &servers,
                                    .following = &following,
+                                   .services = &services,
+                                   .settings = &settings,
                                    .hosts = &hosts};
 
     dfs_list_init(&following.refusals);

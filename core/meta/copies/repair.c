@@ -261,8 +261,8 @@ static bool await_removal(struct meta_repair *repair, meta_block_no number, cons
         return false;
     } else if (queue == META_QUEUE_TRIMMING || queue == META_QUEUE_MOVED) {
         return true;
-    } else if (queue == META_QUEUE_RUNNING || queue == META_QUEUE_CROWDED) {
-        meta_queue_move(repair, number, META_QUEUE_MOVED, 0); /* trim_ns is for servers that come and go */
+    } else if (queue == META_QUEUE_RUNNING || (queue == META_QUEUE_CROWDED && !has_more)) {
+        meta_queue_move(repair, number, META_QUEUE_MOVED, 0); /* trim_ns is for servers that return, or refuse */
     } else {
         meta_queue_move(repair, number, META_QUEUE_EXCESS, now + repair->policy.trim_ns);
     }

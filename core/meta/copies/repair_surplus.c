@@ -70,7 +70,7 @@ static bool may_go(const struct meta_repair *repair, meta_block_no number, const
 }
 
 /* What speaks against trimming a copy, in the order in which it counts. */
-enum merit { OPENS, IS_NOT_MOVED, IS_ALONE, HAS_CLASS, IS_RELIABLE, HAS_ROOM, MERITS };
+enum merit { OPENS, IS_NOT_MOVED, IS_ALONE, HAS_CLASS, IS_RELIABLE, HAS_ROOM, HAS_LITTLE, MERITS };
 
 /* `from->count`: none may go. */
 static uint32_t choose_victim(const struct meta_repair *repair, meta_block_no number, const struct candidates *from)
@@ -89,7 +89,8 @@ static uint32_t choose_victim(const struct meta_repair *repair, meta_block_no nu
                                        [IS_ALONE] = meta_pieces_crowding(&from->pieces, node, i) == 0,
                                        [HAS_CLASS] = meta_room_is_fast(repair->rooms, node) == wants_fast,
                                        [IS_RELIABLE] = UINT32_MAX - flaps,
-                                       [HAS_ROOM] = repair->rooms->at[node].free_bytes};
+                                       [HAS_ROOM] = repair->rooms->at[node].free_bytes,
+                                       [HAS_LITTLE] = UINT64_MAX - meta_blockmap_node(repair->map, node).bytes};
 
         if (may_go(repair, number, from, i) && meta_rank_take(best, rank, MERITS))
             victim = i;

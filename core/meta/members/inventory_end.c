@@ -8,11 +8,11 @@
 #include "core/meta/copies/rejected.h"
 #include "core/meta/copies/removals.h"
 #include "core/meta/copies/scan.h"
+#include "core/meta/journal/journal.h"
 #include "core/meta/members/inventory.h"
 #include "core/meta/members/members.h"
 #include "core/meta/server/handlers.h"
 #include "core/meta/server/reply.h"
-#include "core/meta/sessions/session.h"
 
 /* The inventory is the state as of change N: what is numbered above it comes on top, without a gap. */
 static bool apply_early(struct dfs_meta *meta, struct meta_node *node, const struct meta_inventory *inventory)
@@ -53,7 +53,7 @@ static void complete(struct dfs_meta *meta, struct meta_node *node)
     meta_rejected_resend(meta, node);
     meta_lost_recall(meta);
     /* Repair has filled other disks in place of the one that was lost, and refills this one only in part. */
-    if (node->is_replacement && node->report.blocks == 0 && meta->map->blocks.count > 0 && meta_may_append(meta))
+    if (node->is_replacement && node->report.blocks == 0 && meta->map->blocks.count > 0 && !meta->journal->blocked)
         meta_rebalance_set(meta, true);
 }
 

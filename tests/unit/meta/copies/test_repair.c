@@ -574,7 +574,7 @@ static void a_busy_target_in_a_free_zone_is_waited_for(void **state)
     assert_int_equal(next_copy().copying->target.node, 4);
     assert_int_equal(next_copy().copying->target.node, 4);
     assert_false(next(&action)); /* not to zone a or b, though their nodes are idle */
-    assert_int_equal(w.repair.nodes[4]->sides[META_TARGET].parked[1].count, 3);
+    assert_int_equal(w.repair.nodes[4]->sides[META_TARGET].parked[META_URGENCY_DISKS].count, 3);
     finish(w.repair.copyings[0], DFS_OK);
     assert_int_equal(next_copy().copying->target.node, 4);
     world_close();
