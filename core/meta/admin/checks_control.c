@@ -395,11 +395,10 @@ static void check_primary_auth(const struct meta_saying *saying, const char *rea
              reason, deadline, outlook != NULL ? "; " : "", outlook != NULL ? outlook : "");
 }
 
-void meta_check_auth(const struct meta_saying *cluster)
+void meta_check_auth(const struct meta_saying *saying)
 {
-    const char *host = cluster->meta->hello->trouble.host;
-    const struct meta_saying primary = meta_saying_about(cluster, host);
-    const struct meta_saying *saying = &primary;
+    const char *host = saying->meta->hello->trouble.host;
+    const struct meta_saying primary = meta_saying_about(saying, host);
     const char *why = meta_hello_auth_away(saying->meta);
     const char *first = meta_hello_first_auth_away(saying->meta);
     const char *defect =
@@ -410,18 +409,18 @@ void meta_check_auth(const struct meta_saying *cluster)
     if (saying->meta->config.auth_others.count > 0 || meta_has_control_hosts(saying->meta))
         (void)snprintf(whose, sizeof whose, "auth server %s: ", host);
     if (why != NULL)
-        meta_say(saying, META_CHECK_AUTH_AWAY, NULL, "logins are unavailable: auth server %s: %s", host, why);
+        meta_say(&primary, META_CHECK_AUTH_AWAY, NULL, "logins are unavailable: auth server %s: %s", host, why);
     else if (first != NULL || defect != NULL)
-        check_primary_auth(saying, defect != NULL ? defect : first);
+        check_primary_auth(&primary, defect != NULL ? defect : first);
     else if (meta_auth_primary_is_overdue(saying->meta, &saying->meta->hello->primary))
-        check_primary_auth(saying, "it cannot accept changes");
+        check_primary_auth(&primary, "it cannot accept changes");
     else if (is_unreachable)
-        meta_say(saying, META_CHECK_FIRST_AUTH_UNREACHABLE, NULL,
+        meta_say(&primary, META_CHECK_FIRST_AUTH_UNREACHABLE, NULL,
                  "%sthe primary is running, but no secondary can reach it", whose);
-    meta_check_certificate(saying, NULL, whose, saying->meta->hello->certificate_s);
-    check_clock(saying, whose, meta_auth_primary_skew_s(&saying->meta->hello->primary, &saying->meta->config.auth));
+    meta_check_certificate(&primary, NULL, whose, saying->meta->hello->certificate_s);
+    check_clock(&primary, whose, meta_auth_primary_skew_s(&saying->meta->hello->primary, &saying->meta->config.auth));
     for (uint32_t i = 0; i < saying->meta->config.auth_others.count && !is_unreachable; i++) {
-        const struct meta_saying other = meta_saying_about(cluster, saying->meta->hello->others_trouble[i].host);
+        const struct meta_saying other = meta_saying_about(saying, saying->meta->hello->others_trouble[i].host);
 
         check_other_auth(&other, i, why == NULL && first == NULL);
     }

@@ -1,9 +1,9 @@
 /*
  * ack.h - how many replicas a new block needs before its write is acknowledged.
  *
- * DFS_ACK_AVAILABLE needs all of them, except those whose regular place (risk.h) is on an absent server. Then it needs a
- * majority, on at least two hosts if the cluster has several. So it accepts every write that DFS_ACK_ALL accepts. A full server
- * is not absent.
+ * DFS_ACK_AVAILABLE needs all of them, except those whose regular place (risk.h) is on an absent server. Then it needs
+ * a majority, on at least two hosts if the cluster has several. So it accepts every write that DFS_ACK_ALL accepts. A
+ * full server is not absent.
  */
 #ifndef DFS_CORE_META_COPIES_ACK_H
 #define DFS_CORE_META_COPIES_ACK_H

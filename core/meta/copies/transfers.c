@@ -265,7 +265,7 @@ bool meta_block_explain(const struct dfs_meta *meta, meta_block_no whole, struct
     ret_explain->position = meta_repair_position(meta->repair, number, 10000);
     if (queue >= META_QUEUE_READY_DISK && queue <= META_QUEUE_READY_IDLE && rate > 0)
         ret_explain->eta_ms = ret_explain->position * block->length_bytes / rate * 1000;
-    return meta_queue_is_at_rest(queue);
+    return meta_queue_is_at_rest((uint8_t)queue);
 }
 
 static dfs_time_ns transfers_deadline(const struct dfs_meta *meta)
