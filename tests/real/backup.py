@@ -69,7 +69,7 @@ def test_backup_and_restore():
         expect(b"Start dfs-meta" in cluster.good("meta", "restore", backup, "--dir", cluster.path("meta")), "what to do next")
         start_metadata(cluster)
         listed = {entry["path"] for entry in cluster.json("ls", "-r")}
-        expect(b"backup   none since the cluster was created or restored" in cluster.dfs("status")[1],
+        expect(b"backup   none outside the system disks since the cluster was created" in cluster.dfs("status")[1],
                "status does not deny the backup that was restored")
         expect(set(old) <= listed and not set(newer) & listed, f"as of the backup: {listed}")
         expect_whole(cluster, {path: digest for path, digest in {**old, **load}.items() if path in listed})

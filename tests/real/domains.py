@@ -66,7 +66,8 @@ def test_replicas_move_apart_when_addresses_differ():
         wait_until(lambda: all_are_spread(cluster, "before"), 30, "each host has one replica of the old files")
         expect(all_are_spread(cluster, "after"), "each host has one replica of the new files")
         status = cluster.json("status")
-        notes = [note for note in status["notes"] if not note.startswith("no snapshots are scheduled")]
+        usual = ("no snapshots are scheduled", "all data servers share one disk")
+        notes = [note for note in status["notes"] if not note.startswith(usual)]
         expect(status["losses_survivable"] == 2 and notes == [], f"{status}")
 
 

@@ -39,7 +39,7 @@ def test_conversion_and_reversal() -> None:
     with Cluster(data=6, config=STEADY) as cluster:
         form_hosts(cluster)
         files = put_tree(cluster, "cold", *SIZES, 1000)
-        cluster.bad(2, "not of two hosts", "storage", "set", "cold", "coded")
+        cluster.bad(2, "share one disk", "storage", "set", "cold", "coded")
         cluster.bad(2, "unknown label", "storage", "set", "cold", "cheap")
         cluster.bad(3, "this is a file", "storage", "set", "cold/0", "coded", "--yes")
         cluster.good("storage", "set", "cold", "coded", "--yes")

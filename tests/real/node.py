@@ -98,11 +98,12 @@ def test_space_of_a_disk_that_accepts_no_writes():
         def row():
             return cluster.good("node", "list").decode().splitlines()[1]
 
-        fields = len(row().split())
+        address = cluster.json("node", "list")[0]["address"]
+        position = row().split().index(address)
         expect("not known" not in row(), row())
         files_moved_away("d1")(cluster)
         wait_until(lambda: "not known" in row(), 20, "dfs node list admits that")
-        expect(len(row().split()) == fields, f"the fields keep their positions: {row()}")
+        expect(row().split().index(address) == position, f"the fields keep their positions: {row()}")
         expect(b" 0 B used by other programs" in cluster.dfs("status")[1], "nor does dfs status blame others")
 
 
@@ -131,8 +132,8 @@ def test_what_is_wrong():
 def test_rebalance():
     """A server that was away while files were stored gets its share of them."""
     with Cluster(data=4, config=("heartbeat_interval=1s", "replication=2", "repair_grace=0s", "rebalance_bandwidth=100MB/s")) as cluster:
-        cluster.kill("d4")
-        cluster.wait_state("d4", "EVICTED", 20)
+        cluster.stop("d4")  # after a crash, the empty disk would count as a replacement, which is filled unasked
+        cluster.wait_state("d4", "MAINTENANCE", 20)
         cluster.good("put", "-", "kept", "--block-size", "100KB", stdin=os.urandom(4_000_000))
         cluster.up_without_waiting("d4")
         cluster.wait_state("d4", "ACTIVE", 20)
