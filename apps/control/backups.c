@@ -1,11 +1,11 @@
 #include "apps/control/backups.h"
 
 #include "apps/common/control/call.h"
-#include "apps/common/map_file.h"
 #include "apps/common/os/file.h"
 #include "apps/common/os/program.h"
 #include "apps/common/setup/service.h"
 #include "apps/common/status/services.h"
+#include "apps/control/view.h"
 #include "core/base/hash.h"
 #include "core/base/mem.h"
 
@@ -49,8 +49,7 @@ struct attempt {
 struct backups {
     const char *directory;
     char *program;
-    struct control_local local;
-    struct control_hosts hosts;
+    struct view view;
     char keys[DFS_RECIPIENT_BYTES_MAX + 1];
     struct dfs_addr leader; /* the server that has last told the keys */
     uint32_t next_server;   /* the one to ask first */
@@ -67,57 +66,15 @@ struct backups {
 
 /* The setting ------------------------------------------------------------------------------------------------------ */
 
-/* false: this host has no servers, or they are not yet or no longer part of the cluster. */
-static bool load_host(struct backups *backups)
-{
-    const char *directory = backups->directory;
-    struct dfs_why why;
-
-    if (!control_has(directory, "meta.json") || control_has(directory, CONTROL_RESTORED_FILE) ||
-        control_check_member(directory, &why) != DFS_OK)
-        return false;
-    if (control_local_read(directory, &backups->local, &why) != DFS_OK || backups->local.is_witness)
-        return false;
-    control_cached_hosts(directory, &backups->hosts);
-    const int own = control_find_node(&backups->hosts, &backups->local.node);
-
-    if (own >= 0)
-        return control_serves(&backups->hosts.at[own]);
-    /* A sole host has no list. One that has joined is about to learn it. */
-    return !control_has(directory, CONTROL_JOIN_FILE);
-}
-
-/* With an external etcd there is no list of hosts, so this includes those that this host's server has learned. */
-static struct dfs_addrs metadata_servers(const struct backups *backups)
-{
-    const struct dfs_map_key key = dfs_map_key_of_daemon(&backups->local.meta);
-    const struct dfs_addr own = control_own_address(backups->local.meta_listen);
-    struct dfs_addrs servers = {0};
-    struct dfs_learned learned;
-
-    dfs_addrs_add(&servers, &own);
-    for (int i = 0; i < backups->hosts.count; i++) {
-        const struct control_host *host = &backups->hosts.at[i];
-
-        if (control_serves(host) && !dfs_id_equal(&host->meta_node, &backups->local.node))
-            dfs_addrs_add(&servers, &host->meta);
-    }
-    if (backups->hosts.count == 0 &&
-        dfs_map_file_read(control_path(backups->directory, "meta.json").text, &key, &learned))
-        for (uint32_t i = 0; i < learned.map.meta.count; i++)
-            dfs_addrs_add(&servers, &learned.map.meta.at[i]);
-    return servers;
-}
-
 /* Without a leader, no backup could be taken either. */
 static bool learn_keys(struct backups *backups)
 {
-    const struct dfs_addrs servers = metadata_servers(backups);
+    const struct dfs_addrs servers = view_metadata_servers(&backups->view);
     const dfs_time_ns until = dfs_time_add(dfs_real_mono(), CONTROL_CALL_NS / 2);
 
     for (uint32_t i = 0; i < servers.count && dfs_real_mono() < until; i++, backups->next_server++) {
         const struct dfs_addr server = servers.at[backups->next_server % servers.count];
-        const enum dfs_status status = control_fetch_recipient(&backups->local, server, backups->keys);
+        const enum dfs_status status = control_fetch_recipient(&backups->view.local, server, backups->keys);
 
         if (status == DFS_DENIED)
             backups->ask_at = dfs_time_add(dfs_real_mono(), ASK_OLD_LEADER_EVERY_NS);
@@ -139,7 +96,7 @@ static bool learn_servers(struct backups *backups)
     bool has_target = false;
     uint64_t hash = 0;
 
-    if (control_fetch_servers_at(&backups->local, backups->leader, &listed) != DFS_OK)
+    if (control_fetch_servers_at(&backups->view.local, backups->leader, &listed) != DFS_OK)
         return false;
     for (size_t i = 0; i < listed.count; i++) {
         const struct control_server *server = &listed.at[i];
@@ -162,10 +119,10 @@ static bool learn_servers(struct backups *backups)
  */
 static uint64_t subject_of(const struct backups *backups)
 {
-    const struct control_hosts *hosts = &backups->hosts;
+    const struct control_hosts *hosts = &backups->view.hosts;
     uint64_t hash = dfs_hash64(0, backups->keys, strlen(backups->keys));
 
-    hash = dfs_hash64(hash, &backups->local.node, sizeof backups->local.node);
+    hash = dfs_hash64(hash, &backups->view.local.node, sizeof backups->view.local.node);
     return dfs_hash64(hash, hosts->revoked, hosts->revoked_count * sizeof hosts->revoked[0]) >> 1 | 1;
 }
 
@@ -182,7 +139,7 @@ static time_t last_night(const struct backups *backups, time_t now)
                                     .tm_mon = local.tm_mon,
                                     .tm_mday = local.tm_mday - days,
                                     .tm_hour = NIGHT_HOUR,
-                                    .tm_min = backups->local.meta.cluster.bytes[0] % 60,
+                                    .tm_min = backups->view.local.meta.cluster.bytes[0] % 60,
                                     .tm_isdst = -1});
     }
     return night;
@@ -230,7 +187,7 @@ static void fail(struct backups *backups, const char *error)
 
         dfs_service_draft_init(&draft, DFS_SERVICE_BACKUP, NULL, PERIOD_MS);
         dfs_service_draft_set(&draft, error, NULL);
-        control_report_service(&backups->local, backups->leader, &draft.message);
+        control_report_service(&backups->view.local, backups->leader, &draft.message);
     }
 }
 
@@ -244,7 +201,7 @@ static char *archive_directory(const struct backups *backups)
     const bool is_packaged = stat(backups->directory, &own) == 0 && stat(SERVICE_CONFIG_DIR, &usual) == 0 &&
                              own.st_dev == usual.st_dev && own.st_ino == usual.st_ino;
 
-    return dfs_path_beside(backups->local.meta.data_dir, is_packaged ? PACKAGE_ARCHIVES : "backups");
+    return dfs_path_beside(backups->view.local.meta.data_dir, is_packaged ? PACKAGE_ARCHIVES : "backups");
 }
 
 [[noreturn]] static void become_backup(const char *program, char *const argv[], pid_t agent)
@@ -329,7 +286,7 @@ void backups_tend(struct backups *backups)
     if (backups->pid != 0 || dfs_real_mono() < backups->ask_at)
         return;
     backups->ask_at = dfs_time_add(dfs_real_mono(), ASK_EVERY_NS);
-    if (!load_host(backups) || !learn_keys(backups))
+    if (!view_load(&backups->view, backups->directory) || !learn_keys(backups))
         return;
     if (backups->keys[0] == '\0') {
         /* If the setting returns, so must this host's entry in the status. */
