@@ -247,6 +247,16 @@ static void find_full(const struct dfs_meta *meta, struct meta_exceeded *exceede
     drop_if_met(exceeded, false);
 }
 
+static bool awaits_room(const struct dfs_meta *meta, enum meta_use use)
+{
+    const struct meta_rooms *rooms = &meta->nodes->rooms;
+    bool is_awaited = false;
+
+    for (uint32_t i = 0; i < rooms->count; i++)
+        is_awaited |= rooms->at[i].awaited_bytes[use] > 0;
+    return is_awaited && meta->repair->queues[META_QUEUE_UNPLACED].count > 0;
+}
+
 /* After a failure, and while blocks are being moved, it is copies that fill the disks. They do not take the trash. */
 static bool is_settled(const struct dfs_meta *meta)
 {
@@ -258,18 +268,8 @@ static bool is_settled(const struct dfs_meta *meta)
         if (repair->rooms->at[i].is_member && meta_room_is_absent(repair->rooms, i))
             return false;
     }
-    return repair->running + surplus == 0 && !meta_rebalance_runs(meta) && !meta_scans_are_running(meta);
-}
-
-/* Only a block that is down to one replica may take the trash. */
-static bool lacks_vital_room(const struct dfs_meta *meta)
-{
-    const struct meta_rooms *rooms = &meta->nodes->rooms;
-    bool is_awaited = false;
-
-    for (uint32_t i = 0; i < rooms->count; i++)
-        is_awaited |= rooms->at[i].awaited_bytes[META_USE_VITAL] > 0;
-    return is_awaited && meta->repair->one_copy > 0 && meta->repair->queues[META_QUEUE_UNPLACED].count > 0;
+    return repair->running + surplus == 0 && !awaits_room(meta, META_USE_NEEDED) && !meta_rebalance_runs(meta) &&
+           !meta_scans_are_running(meta);
 }
 
 static void find_disks(struct dfs_meta *meta, struct meta_exceeded *exceeded, bool is_routine)
@@ -292,7 +292,8 @@ static void find_disks(struct dfs_meta *meta, struct meta_exceeded *exceeded, bo
         find_headroom(meta, exceeded, garbage);
         dfs_free(garbage);
     }
-    if (lacks_vital_room(meta))
+    /* Only a block that is down to one replica may take the trash. */
+    if (meta->repair->one_copy > 0 && awaits_room(meta, META_USE_VITAL))
         find_full(meta, exceeded, (struct meta_limit){.key.kind = META_LIMIT_REPAIR, .wanted = 1});
 }
 
