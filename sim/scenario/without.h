@@ -19,6 +19,7 @@
     X(limits) \
     X(zones) \
     X(shards) \
+    X(repair) \
     X(tree) \
     X(references) \
     X(snapshots) \

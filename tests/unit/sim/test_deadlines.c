@@ -29,7 +29,7 @@ static struct outcome outcome_in(const char *cluster, const char *duration, cons
 
     (void)snprintf(text, sizeof text,
                    "{'dfs_scenario':1,'duration':'%s','settle':'60s','cluster':{'data':6,'zones':3,'clients':2,"
-                   "%s,'config':{'repair_grace':'30s','brake_share':1}},"
+                   "%s,'config':{'repair_grace':'30s','brake_share':1,'rebalance_bandwidth':'1KB/s'}},"
                    "'faults':[{'at':'5s',%s}],'expect':[{%s}]}",
                    duration, cluster, fault, expect);
     for (char *quote; (quote = strchr(text, '\'')) != NULL;)
@@ -183,7 +183,7 @@ static void the_verdict_depends_on_the_cluster(void **state)
     assert_int_equal(wrong, 0);
 }
 
-/* The new disk is empty, so the cluster is balanced exactly if its server does not count. */
+/* The new disk fills slowly, so the cluster is balanced exactly if its server does not count. */
 static void balance_ignores_a_failed_server_before_its_eviction(void **state)
 {
 #define EMPTY "'crash':'d1'},{'at':'45s','start_on':{'host':'d1','disk':'new'}"

@@ -374,6 +374,7 @@ static unsigned is_wrong(const struct row *row, const struct writer *writer, con
 
     (void)snprintf(text, sizeof text,
                    "{'dfs_scenario':1,'duration':'20s','cluster':{'data':4,'clients':2,'config':{'scrypt_n':16,"
+                   "'rebalance_bandwidth':'1KB/s',"
                    "'heartbeat_interval':'1s','repair_grace':'2s'}%s%s},'workload':[%s%s%s],'faults':[%s%s%s],"
                    "'expect':[%s]%s}",
                    writer->cluster, or_empty(row->cluster), writer->workload, comma(writer->workload, row->workload),
