@@ -911,9 +911,12 @@ static void make_room(struct client_get *get)
     }
 }
 
+/* A server is silent while it fetches the shards of a coded block, so ever more readers would only slow each other. */
+#define READERS_MAX 3
+
 static bool may_hedge(const struct client_get_block *block)
 {
-    if (block->strict || readers_count(block) >= client_of(block)->config.bounds.streams)
+    if (block->strict || readers_count(block) >= dfs_min(READERS_MAX, client_of(block)->config.bounds.streams))
         return false;
     if (may_ask_any(block, block->replicas_tried))
         return true;
