@@ -66,7 +66,7 @@ static const struct dfs_path paths[] = {
     {DATA_NODE_JOINING, "hello block_write block_read shard_read block_copy cluster_map", TO(JOINING)},
     {DATA_NODE_RESUMING, "hello block_write block_read shard_read block_copy cluster_map", TO(RESUMING)},
     {DATA_NODE_REPORTING, "hello block_write block_read shard_read block_copy cluster_map", TO(REPORTING)},
-    {DATA_NODE_SERVING, "hello block_write block_read shard_read block_copy cluster_map", TO(SERVING)},
+    {DATA_NODE_SERVING, "hello block_write block_read shard_read block_copy store_archive cluster_map", TO(SERVING)},
 };
 #undef TO
 
