@@ -187,7 +187,7 @@ static void the_verdict_depends_on_the_cluster(void **state)
 static void balance_ignores_a_failed_server_before_its_eviction(void **state)
 {
 #define EMPTY "'crash':'d1'},{'at':'45s','start_on':{'host':'d1','disk':'new'}"
-    static const char expect[] = "'balanced':0.9,'by':'46500ms'";
+    static const char expect[] = "'balanced':0.8,'by':'46500ms'";
 
     (void)state;
     assert_false(outcome_of("50s", EMPTY, expect).ok);

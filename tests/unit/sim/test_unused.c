@@ -129,6 +129,8 @@ static void the_standby_is_in_sync(void **state)
 #define CODING(after, faults) \
     "'cluster':{'data':6,'clients':1,'config':{'erasure_after':'" after "'}}," \
     "'workload':[{'at':'1s','put':'cold','size':'500KB'}],'faults':[{'at':'2s','storage':'coded'}" faults "]"
+/* Missing shards then stay missing. */
+#define NO_REPAIR ",{'at':'16s','disk_full':'data'}"
 
 static void faults_must_meet_coded_blocks(void **state)
 {
@@ -138,7 +140,7 @@ static void faults_must_meet_coded_blocks(void **state)
     REPORTS(CODING("8s", EARLY), VACUOUS, "fault 2 (line 1, crash) met no coded block", "coded blocks: 0");
     REPORTS(CODING("1s", LATE), PASS, "coded blocks: 1", "label coded", "with 6 of 6 shards intact");
     REPORTS(CODING("8s", EARLY LATE), PASS, "unchecked    fault 2 (line 1, crash) met no coded block");
-    REPORTS(CODING("1s", ",{'at':'18s','crash':'d1'}"), "5 of 6 shards intact");
+    REPORTS(CODING("1s", NO_REPAIR ",{'at':'18s','crash':'d1'}"), "5 of 6 shards intact");
     REPORTS("'cluster':{'data':7,'hosts':[{'host':'d7','joins':'15s'}],'config':{'erasure_after':'1s'}},"
             "'workload':[{'at':'1s','put':'cold','size':'500KB'}],'expect':[{'coded':'all','by':'14s'}],"
             "'faults':[{'at':'2s','storage':'coded'},{'at':'18s','crash':'d7','for':'1s'}]",
@@ -183,7 +185,7 @@ static void the_page_counts_shards(void **state)
 {
     (void)state;
     page_counts(CODING("1s", ""), "00011");
-    page_counts(CODING("1s", ",{'at':'18s','crash':['d1','d2']}"), "01001");
+    page_counts(CODING("1s", NO_REPAIR ",{'at':'18s','crash':['d1','d2']}"), "01001");
     page_counts(CODING("1s", ",{'at':'18s','crash':['d1','d2','d3']}"), "11001");
 }
 

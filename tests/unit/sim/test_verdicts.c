@@ -169,7 +169,8 @@ static void coded_blocks_need_all_their_shards(void **state)
 {
     (void)state;
     ends_with(CODED("500KB") "]", SIM_PASS, "");
-    ends_with(CODED("500KB") ", {'at': '15s', 'crash': ['d1', 'd2']}]", SIM_FAIL, "have only 4 of 6 shards");
+    ends_with(CODED("500KB") ", {'at': '14s', 'disk_full': 'data'}, {'at': '15s', 'crash': ['d1', 'd2']}]", SIM_FAIL,
+              "have only 4 of 6 shards");
     ends_with(CODED("100KB") "]", SIM_VACUOUS, "no block was coded");
 }
 
