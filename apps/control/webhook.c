@@ -206,7 +206,7 @@ static bool send_problems(struct webhook *webhook)
 
     if (!ask_leader(webhook, DFS_MSG_HEALTH, &(struct dfs_m_health){.is_extended = true}, take_health, &health))
         return false;
-    if (is_new) /* whoever reads there has heard of nothing yet */
+    if (is_new) /* a new URL has received no problem yet */
         dfs_alarms_adopt(webhook->problems, nullptr);
     dfs_alarms_observe(webhook->problems, health, dfs_real_mono());
     json_auto_t *news = dfs_alarms_news(webhook->problems, dfs_real_mono());

@@ -40,7 +40,7 @@
 /* Copies of one block that are considered. More than this is a fault somewhere else; the rest is left alone. */
 #define META_COPIES_EXAMINED_MAX 32
 
-/* Whose turn it is. Only the first goes on in safe mode, and does not wait for repair_grace. */
+/* The priority of a repair. Only the highest continues in safe mode, and ignores repair_grace. */
 enum meta_urgency {
     META_URGENCY_DISK,  /* the loss of one disk would destroy the block */
     META_URGENCY_HOST,  /* that of one host or zone */

@@ -91,9 +91,10 @@ uint16_t meta_repair_choose_maker(const struct meta_turn *turn, meta_block_no nu
     for (meta_copy_no no = 0; (no = meta_blockmap_stored_next(repair->map, stripe->block, no)) != 0;) {
         const struct meta_copy *copy = meta_blockmap_copy(repair->map, no);
         const meta_block_no of = meta_copy_block(repair->map, no);
+        const bool is_readable = !copy->stays_closed && meta_repair_may_be_source(repair, copy);
+        const bool can_compute = of != number && (of == stripe->block || decodes);
 
-        if (of == number || copy->node == target || copy->stays_closed || !meta_repair_may_be_source(repair, copy) ||
-            (of != stripe->block && !decodes))
+        if (!is_readable || !can_compute || copy->node == target)
             continue;
         const uint64_t rank[OBJECTIONS] = {[UNFIT] = meta_room_fitness(repair->rooms, copy->node) == META_UNFIT,
                                            [FAILED] =

@@ -14,7 +14,7 @@
  *   3. Any other copy is *spare*. It must add a missing piece, or lower a risk, or spread replicas more widely.
  *   4. Each use may fill a disk only to its budget (nodes/room.h). Only the second replica may use all of it.
  *   5. A piece is *surplus* if the block has more than it wants, and is complete or no worse without it.
- *   6. A piece *yields* its space if it only stands in for an absent member, and its disk is filling up.
+ *   6. A piece *yields* its space if it only replaces one on an absent member, and its disk is filling up.
  *
  * Copies raise the block's grade, and trims of surplus pieces keep it, so repair comes to rest. A piece yields only on
  * a disk that is too full to get a spare one.
